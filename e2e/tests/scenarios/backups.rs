@@ -79,7 +79,8 @@ async fn restore(backups: &str, folder: &Path) -> City {
     let command = output
         .lines()
         .find_map(|line| line.strip_prefix("hexcab up --dir "));
-    let words: Vec<&str> = command.expect("a command").split(' ').collect();
+    let unquoted = shlex::split(command.expect("a command")).expect("a shell's words");
+    let words: Vec<&str> = unquoted.iter().map(String::as_str).collect();
     let (printed, options) = words.split_first().expect("the folder");
     City::start_in(printed.as_ref(), &binary("hexcab"), options).await
 }

@@ -27,24 +27,24 @@ pub(crate) mod archive;
 pub mod continuation;
 pub(crate) mod drill;
 pub(crate) mod failure;
-pub mod files;
-pub mod fleet_server;
-pub mod installation;
-pub mod integrity;
+pub(crate) mod files;
+pub(crate) mod fleet_server;
+pub(crate) mod installation;
+pub(crate) mod integrity;
 pub mod manifest;
 pub(crate) mod named_files;
 mod open_trips;
 pub(crate) mod practice;
 pub mod restore;
-pub mod retention;
+pub(crate) mod retention;
 pub mod server;
-pub mod snapshot;
+pub(crate) mod snapshot;
 pub(crate) mod stopped;
 pub mod take;
 pub(crate) mod work_folder;
 
 /// The number of bytes for a person, such as `12.3 MB`.
-pub fn size(bytes: u64) -> String {
+pub(crate) fn size(bytes: u64) -> String {
     let megabytes = bytes as f64 / 1e6;
     if megabytes < 1_000.0 {
         format!("{megabytes:.1} MB")
@@ -54,7 +54,7 @@ pub fn size(bytes: u64) -> String {
 }
 
 /// A duration for a person, such as `3 h 12 min`.
-pub fn age(seconds: i64) -> String {
+pub(crate) fn age(seconds: i64) -> String {
     let minutes = seconds.max(0) / 60;
     match (minutes / 1_440, minutes / 60 % 24, minutes % 60) {
         (0, 0, 0) => format!("{} s", seconds.max(0)),

@@ -23,7 +23,7 @@ mod values;
 
 use std::{path::PathBuf, time::Duration};
 
-use clap::{Args, CommandFactory as _, Parser, Subcommand};
+use clap::{Args, Parser, Subcommand};
 use hexcab_chaos::{ChaosCommand, RunArguments};
 use hexcab_chassis::ClockConfig;
 use hexcab_stack::{Stores, settings::duration};
@@ -53,7 +53,7 @@ pub use overload::OverloadArguments;
 pub use paused::{PausedArguments, PausedCommand};
 pub use prices::PricesArguments;
 pub use recovered::RecoveredArguments;
-pub(crate) use scenario::ScenarioArguments;
+pub use scenario::ScenarioArguments;
 pub use service::ServiceArguments;
 pub use setup::SetupArguments;
 pub use up::{UpArguments, UpCommand};
@@ -70,26 +70,16 @@ pub use values::DaySpan;
     max_term_width = 110
 )]
 pub struct Cli {
-    /// The command.
     #[command(subcommand)]
-    pub command: Command,
+    pub(crate) command: Command,
 }
 
-/// The whole command line. Released types cannot grow, so later commands and flags are added here.
-pub fn definition() -> clap::Command {
-    Cli::command()
-        .mut_subcommands(|command| match command.get_name() {
-            "verify" => PromiseArguments::augment_args(command),
-            _ => command,
-        })
-        .subcommand(ScenarioArguments::command().display_order(6))
-}
-
-#[derive(Debug, Clone, Copy, Default, Args)]
-pub(crate) struct PromiseArguments {
-    /// Also exit with 1 if a promise was broken, such as an order that expired beside a free car
-    #[arg(long)]
-    pub fail_on_broken_promises: bool,
+impl Cli {
+    /// Whether the command serves or opens thousands of connections.
+    pub fn has_many_connections(&self) -> bool {
+        matches!(self.command, Command::Simulate(_))
+            || matches!(&self.command, Command::Service(service) if service.words[0] == "gateway")
+    }
 }
 
 /// The commands.
@@ -115,6 +105,8 @@ pub enum Command {
     Overload(Box<OverloadArguments>),
     /// Take one ride with one rider and one driver, and print each step
     Ride(RideArguments),
+    /// Play stories of riders, drivers and faults in a city; exits with 1 if an expectation fails
+    Scenario(Box<ScenarioArguments>),
     /// Check the invariants in the live databases; exits with 1 and lists the affected ids if one
     /// is violated
     Verify(VerifyArguments),
@@ -274,6 +266,9 @@ pub struct VerifyArguments {
     /// Print the results as JSON
     #[arg(long)]
     pub json: bool,
+    /// Also exit with 1 if a promise was broken, such as an order that expired beside a free car
+    #[arg(long)]
+    pub fail_on_broken_promises: bool,
 }
 
 /// Arguments of `hexcab ride`.
@@ -369,11 +364,13 @@ pub struct DoctorArguments {
 
 #[cfg(test)]
 mod tests {
+    use clap::CommandFactory as _;
+
     use super::*;
 
     #[test]
     fn the_command_line_is_consistent() {
-        definition().debug_assert();
+        Cli::command().debug_assert();
     }
 
     #[test]

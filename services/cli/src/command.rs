@@ -5,6 +5,7 @@ pub mod accounts;
 pub mod chaos;
 pub mod city;
 pub mod cluster;
+mod connection;
 pub mod doctor;
 pub mod env;
 pub mod evaluate;
@@ -23,36 +24,17 @@ pub mod up;
 pub mod usage;
 pub mod verify;
 
-// Released paths.
-pub use self::{
-    accounts::{codes, drivers, operator, token},
-    money::{ledger, reconcile},
-    stores::{backup, broker, postgres, recovered, restore, upgrade},
-};
-
 use std::process::ExitCode;
 
-use clap::{ArgMatches, FromArgMatches};
 use hexcab_chassis::config::exit_with_parent;
 use hexcab_stack::stop::Stop;
 
+use self::{
+    accounts::{codes, drivers, operator, token},
+    money::{ledger, reconcile},
+    stores::{backup, broker, paused, postgres, recovered, restore, upgrade},
+};
 use crate::cli::{Cli, Command};
-
-/// Runs what [`crate::cli::definition`] has parsed.
-pub async fn run_matches(matches: &ArgMatches) -> anyhow::Result<ExitCode> {
-    match matches.subcommand() {
-        Some(("scenario", own)) => Box::pin(scenario::run(parsed(own), Stop::listen()?)).await,
-        Some(("verify", own)) => {
-            exit_with_parent()?;
-            verify::check(parsed(own), parsed(own)).await
-        }
-        Some(_) | None => run(parsed(matches)).await,
-    }
-}
-
-fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
-    T::from_arg_matches(matches).unwrap_or_else(|error| error.exit())
-}
 
 /// Runs the command. Commands that start processes handle Ctrl-C and watch their parent, so that
 /// they can stop what they started. The other commands just end.
@@ -66,6 +48,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         Command::Chaos(arguments) => chaos::run(*arguments).await,
         Command::Overload(arguments) => overload::run(*arguments, Stop::listen()?).await,
         Command::Ride(arguments) => ride::run(arguments, Stop::listen()?).await,
+        Command::Scenario(arguments) => Box::pin(scenario::run(*arguments, Stop::listen()?)).await,
         Command::Events(arguments) => events::run(arguments, Stop::listen()?).await,
         Command::Broker(arguments) => broker::run(arguments, Stop::listen()?).await,
         Command::Service(arguments) => service::run(arguments).await,
@@ -77,7 +60,7 @@ pub async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         Command::Backup(arguments) => backup::run(arguments, Stop::listen()?).await,
         Command::Restore(arguments) => restore::run(arguments, Stop::listen()?).await,
         Command::Recovered(arguments) => recovered::run(arguments).await,
-        Command::Paused(arguments) => stores::paused::run(arguments, Stop::listen()?).await,
+        Command::Paused(arguments) => paused::run(arguments, Stop::listen()?).await,
         Command::Postgres(arguments) => postgres::run(arguments, Stop::listen()?).await,
         // Ctrl-C must not interrupt the doctor, because it cleans up its temporary Postgres at the
         // end.

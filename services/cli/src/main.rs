@@ -3,11 +3,8 @@
 
 use std::{panic, process::ExitCode};
 
-use clap::FromArgMatches as _;
-use hexcab_cli::{
-    cli::{self, Cli, Command},
-    command, image, version,
-};
+use clap::{CommandFactory as _, FromArgMatches as _};
+use hexcab_cli::{Cli, image, version};
 use hexcab_stack::terminal;
 
 /// Services allocate many small objects on several threads. glibc's allocator took an eighth of
@@ -21,12 +18,13 @@ async fn main() -> ExitCode {
     if let Some(of_package) = option_env!("HEXCAB_BUILD_VERSION") {
         version::set(of_package);
     }
-    let matches = cli::definition()
+    let matches = Cli::command()
         .version(version::get())
         .get_matches_from(image::arguments());
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     #[cfg(target_os = "linux")]
-    choose_page_size(Cli::from_arg_matches(&matches).ok().map(|cli| cli.command));
-    match command::run_matches(&matches).await {
+    choose_page_size(&cli);
+    match hexcab_cli::run(cli).await {
         Ok(code) => code,
         Err(error) => {
             terminal::warn(format_args!("{error:#}"));
@@ -51,9 +49,7 @@ fn end_quietly_without_a_reader() {
 /// only with thousands of connections, whose memory is all used within seconds: there they save a
 /// quarter of the CPU time.
 #[cfg(target_os = "linux")]
-fn choose_page_size(command: Option<Command>) {
-    let has_many_connections = matches!(command, Some(Command::Simulate(_)))
-        || matches!(command, Some(Command::Service(service)) if service.words[0] == "gateway");
+fn choose_page_size(cli: &Cli) {
     // Both values are set, because a process inherits the flag. It works with any page size.
-    let _ = nix::sys::prctl::set_thp_disable(!has_many_connections);
+    let _ = nix::sys::prctl::set_thp_disable(!cli.has_many_connections());
 }

@@ -72,17 +72,9 @@ pub fn simulated<T: Default + DeserializeOwned>(simulator: &Value, name: &str) -
     serde_json::from_value(part).unwrap_or_default()
 }
 
-impl Report {
-    /// Writes the report to a file.
-    ///
-    /// # Errors
-    /// Fails when the file cannot be written.
-    pub fn write(&self, file: &Path) -> anyhow::Result<()> {
-        let text =
-            serde_json::to_string_pretty(self).context("cannot convert the report to JSON")?;
-        std::fs::write(file, text + "\n")
-            .with_context(|| format!("cannot write {}", file.display()))
-    }
+pub fn write_json(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
+    let text = serde_json::to_string_pretty(value)?;
+    std::fs::write(file, text + "\n").with_context(|| format!("cannot write {}", file.display()))
 }
 
 #[cfg(test)]

@@ -63,7 +63,7 @@ pub fn is_same_file(one: &Path, other: &Path) -> bool {
     id(one).is_some() && id(one) == id(other)
 }
 
-/// What a binary says about itself, such as `hexcab 0.1.0`.
+/// What a binary says about itself, such as `hexcab 1.2.3`.
 pub async fn version(program: &Path) -> String {
     let ask = async {
         // The server's user can choose which binary this is, so root must not run it.

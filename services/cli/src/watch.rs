@@ -15,8 +15,11 @@ use hexcab_chassis::Clock;
 use hexcab_notification::channels::owner::Owner;
 use hexcab_sender::SendError;
 use hexcab_stack::{
-    fleet::PROBLEMS_FILE, folder::CityFile, options_file::OptionsFile, private_file,
-    services::Service, terminal,
+    fleet::{PROBLEMS_FILE, options_file::OptionsFile},
+    folder::CityFile,
+    private_file,
+    services::Service,
+    terminal,
 };
 use reqwest::{Client, Url};
 use tokio::time::{Instant, MissedTickBehavior};

@@ -11,21 +11,15 @@ mod receiver;
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
-use futures::{
-    FutureExt as _, SinkExt as _, StreamExt as _, future::BoxFuture, stream::FuturesUnordered,
-};
-use hexcab_cities::City;
-use hexcab_stack::{
-    folder::CityFile,
-    sign_in::{Role, SignIn, request_token},
-};
+use futures::{FutureExt as _, StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
+use hexcab_client::{Client, Login, Request, Role, new_key};
+use hexcab_stack::folder::CityFile;
 use parking_lot::Mutex;
 use reqwest::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sqlx::PgConnection;
 use tokio::time::{Instant, interval, sleep, timeout};
-use tokio_tungstenite::{connect_async, tungstenite::Message as Frame};
 use uuid::Uuid;
 
 use receiver::Receiver;
@@ -70,7 +64,7 @@ pub struct Phones {
     city: CityFile,
     city_id: String,
     receiver: Receiver,
-    client: reqwest::Client,
+    client: Client,
     /// The messages of each user, in the order in which they arrived.
     messages: Mutex<BTreeMap<String, Vec<Message>>>,
 }
@@ -81,11 +75,9 @@ impl Phones {
     /// # Errors
     /// Fails when there is no free port, or when the city's rules cannot be read.
     pub async fn new(city: CityFile) -> anyhow::Result<Self> {
-        let client = reqwest::Client::builder()
-            .timeout(REQUEST_TIMEOUT)
-            .build()?;
+        let client = Client::new(&city.gateway, &city.sign_in, REQUEST_TIMEOUT)?;
         Ok(Self {
-            city_id: City::load(&city.city)?.id.to_string(),
+            city_id: city.rules()?.id.to_string(),
             city,
             receiver: Receiver::bind().await?,
             client,
@@ -151,26 +143,27 @@ impl Phones {
             Some(("drivers", id)) => (Role::Driver, id),
             _ => bail!("{user} is no rider or driver"),
         };
-        let id = Some(id.parse()?);
-        let token = request_token(&self.city.sign_in, SignIn { role, id })
-            .await?
-            .token;
+        let login = Login::Id(id.parse()?);
+        let token = self.client.sign_in(role, &login).await?.access_token;
         if !*is_device {
             self.add_device(&token).await?;
             *is_device = true;
         }
-        let path = match role {
-            Role::Driver => format!("driver/ws?city={}&", self.city_id),
-            Role::Rider | Role::Operator => "rider/ws?".to_owned(),
+        let mut socket = match role {
+            Role::Driver => {
+                self.client
+                    .open_driver_socket(&token, &self.city_id)
+                    .await?
+            }
+            Role::Rider | Role::Operator => self.client.open_rider_socket(&token).await?,
         };
-        let gateway = self.city.gateway.replacen("http", "ws", 1);
-        let url = format!("{gateway}/v1/{path}access_token={token}");
-        let (mut socket, _) = timeout(REQUEST_TIMEOUT, connect_async(url)).await??;
         let since = self.last_seq(user);
         let listen = json!({"type": "listen", "since": since}).to_string();
-        socket.send(Frame::text(listen)).await?;
-        while let Some(frame) = timeout(SILENCE_MAX, socket.next()).await? {
-            let Frame::Text(text) = frame? else { continue };
+        socket.send(listen).await?;
+        while let Some(text) = timeout(SILENCE_MAX, socket.next_frame()).await? {
+            if text.is_empty() {
+                continue;
+            }
             let json: Value = serde_json::from_str(&text)?;
             if json["type"] == "notification" {
                 let message: Message = serde_json::from_value(json)?;
@@ -195,21 +188,23 @@ impl Phones {
         let endpoint = format!("{}/{}", self.receiver.url, Uuid::new_v4());
         let device =
             json!({"web_push": {"endpoint": endpoint, "keys": {"p256dh": p256dh, "auth": auth}}});
-        self.post(token, "/v1/devices", Uuid::now_v7(), &device)
-            .await
+        self.create(
+            Request::post("/v1/devices", device)
+                .token(token)
+                .key(new_key()),
+        )
+        .await
     }
 
     /// Creates the webhook as soon as the city can do so.
     async fn add_webhook(&self) -> Infallible {
-        let key = Uuid::now_v7();
         let body = json!({"title": "chaos", "url": self.receiver.url});
+        let request = Request::post("/v1/operator/webhooks", body).key(new_key());
+        let login = Login::Id(Uuid::now_v7());
         let create = async || {
-            let request = SignIn {
-                role: Role::Operator,
-                id: None,
-            };
-            let token = request_token(&self.city.sign_in, request).await?.token;
-            self.post(&token, "/v1/operator/webhooks", key, &body).await
+            let tokens = self.client.sign_in(Role::Operator, &login).await?;
+            self.create(request.clone().token(tokens.access_token))
+                .await
         };
         while create().await.is_err() {
             sleep(PAUSE).await;
@@ -217,17 +212,9 @@ impl Phones {
         std::future::pending().await
     }
 
-    async fn post(&self, token: &str, path: &str, key: Uuid, body: &Value) -> anyhow::Result<()> {
-        let response = self
-            .client
-            .post(format!("{}{path}", self.city.gateway))
-            .bearer_auth(token)
-            .json(body)
-            .header("Idempotency-Key", key.to_string())
-            .send()
-            .await?;
-        let status = response.status();
-        ensure!(status == StatusCode::CREATED, "{path}: {status}");
+    async fn create(&self, request: Request) -> anyhow::Result<()> {
+        let status = self.client.send(&request).await?.status;
+        ensure!(status == StatusCode::CREATED, "{}: {status}", request.path);
         Ok(())
     }
 

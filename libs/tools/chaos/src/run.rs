@@ -21,7 +21,7 @@ use hexcab_stack::{
     Options, Stack, load::Load, services, settings::duration, stop::Stop, terminal,
 };
 use hexcab_verify::{
-    Databases, funnel, rides, run_checks_until_settled,
+    Databases, funnel, rides, run_checks,
     summary::{self, CheckSummary},
 };
 
@@ -235,7 +235,7 @@ impl Run<'_> {
         let simulator_report = tempfile::NamedTempFile::new()
             .context("cannot create a file for the simulator's report")?;
         let phones = Phones::new(self.stack.file()).await?;
-        let office = Office::new(self.stack.file());
+        let office = Office::new(self.stack.file())?;
         let work = async {
             let faults = Box::pin(self.inject_all(&office));
             let ((), faults_result) = tokio::try_join!(
@@ -334,10 +334,11 @@ impl Run<'_> {
         let mut databases = Databases::open(&file.postgres).await?;
         // Events are not published again here. An event that did not arrive by itself is a
         // violation.
-        let results = run_checks_until_settled(
+        let results = run_checks(
             &mut databases,
             &clock.clock(),
             self.arguments.converge_within,
+            |_, _| {},
         )
         .await?;
         summary::print(&results);

@@ -47,13 +47,18 @@ pub struct Letters {
     pub all: bool,
 }
 
+/// Reads the dead letters of all topics.
+pub async fn read(brokers: &str) -> anyhow::Result<DeadLetters> {
+    let topics = topic::ALL.map(topic::dead_letters).to_vec();
+    Ok(DeadLetters::new(read_all(brokers, topics).await?))
+}
+
 /// Lists, shows, replays or drops dead letters.
 ///
 /// # Errors
 /// Fails when the broker does not answer or a letter does not exist.
 pub async fn run(brokers: &str, command: DlqCommand) -> anyhow::Result<()> {
-    let topics = topic::ALL.iter().map(|topic| topic::dead_letters(topic));
-    let all = DeadLetters::new(read_all(brokers, topics.collect()).await?);
+    let all = read(brokers).await?;
     match command {
         DlqCommand::List => list(&all.open),
         DlqCommand::Show { letter } => {
@@ -72,8 +77,7 @@ pub async fn run(brokers: &str, command: DlqCommand) -> anyhow::Result<()> {
 
 /// Describes every open letter in one line, except those about the subject `expected`.
 pub async fn summaries(brokers: &str, expected: &str) -> anyhow::Result<Vec<String>> {
-    let topics = topic::ALL.iter().map(|topic| topic::dead_letters(topic));
-    let letters = DeadLetters::new(read_all(brokers, topics.collect()).await?).open;
+    let letters = read(brokers).await?.open;
     let line = |letter: &Record| {
         let [kind, subject] = ["ce_type", "ce_subject"].map(|key| letter.header(key));
         let [by, why] = [dlq::CONSUMER, dlq::REASON].map(|key| letter.header(key));

@@ -122,7 +122,7 @@ pub enum WayExclusion {
 }
 
 impl WayExclusion {
-    pub const fn description(self) -> &'static str {
+    pub(crate) const fn description(self) -> &'static str {
         match self {
             Self::NotForCars => {
                 "that are footways, cycleways or rough tracks, or under construction"
@@ -141,7 +141,7 @@ impl Class {
     }
 
     /// Whether traffic crosses on the same level. False for motorways, trunk roads and their ramps.
-    pub fn meets_traffic(self) -> bool {
+    pub(crate) fn meets_traffic(self) -> bool {
         // These are the first four of `CLASSES`.
         self.index > 3
     }
@@ -155,7 +155,7 @@ impl Class {
         self.index < 8 || self.is_ferry()
     }
 
-    pub fn is_motorway(self) -> bool {
+    pub(crate) fn is_motorway(self) -> bool {
         self.name().starts_with("motorway")
     }
 
@@ -231,7 +231,7 @@ pub fn way(tags: Tags<'_>) -> Result<Drive, WayExclusion> {
 
 /// Decides whether a car can use a way that [`way`] refuses, to fetch or bring somebody who lives
 /// or works there.
-pub fn private_way(tags: Tags<'_>) -> Option<Drive> {
+pub(crate) fn private_way(tags: Tags<'_>) -> Option<Drive> {
     /// Nobody drives faster on private ground.
     const LIMIT_MAX_KMH: f64 = 30.0;
     let highway = match tags.get("highway")? {
@@ -316,7 +316,7 @@ fn is_shut_at_times(tags: Tags<'_>) -> bool {
 
 /// The rule that closes a way between two dates, such as `no @ (2027 Mar 01-2027 Aug 31)`. Rules for
 /// hours or weekdays name no year.
-pub fn dated_closure(tags: Tags<'_>) -> Option<&str> {
+pub(crate) fn dated_closure(tags: Tags<'_>) -> Option<&str> {
     let is_dated = |rule: &&str| {
         rule.split_once('@').is_some_and(|(access, when)| {
             !Access::parse(access).is_public() && access::names_year(when)
@@ -334,7 +334,7 @@ pub fn dated_closure(tags: Tags<'_>) -> Option<&str> {
 }
 
 /// Whether a way is a ferry or a train that may carry cars.
-pub fn is_ferry(tags: Tags<'_>) -> bool {
+pub(crate) fn is_ferry(tags: Tags<'_>) -> bool {
     matches!(tags.get("route"), Some("ferry" | "shuttle_train"))
         && !matches!(
             tags.get("ferry"),
@@ -344,12 +344,12 @@ pub fn is_ferry(tags: Tags<'_>) -> bool {
 }
 
 /// Whether a node closes its way to cars, such as a bollard or a locked gate.
-pub fn closes(tags: Tags<'_>) -> bool {
+pub(crate) fn closes(tags: Tags<'_>) -> bool {
     !node_access(tags).is_public()
 }
 
 /// Whether a node that [`closes`] its way is also closed to residents, unlike a private gate.
-pub fn blocks(tags: Tags<'_>) -> bool {
+pub(crate) fn blocks(tags: Tags<'_>) -> bool {
     node_access(tags) == Access::Closed
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-pub use hexcab_roster::{DocumentFields, DriverLine, VehicleFields};
+pub use hexcab_roster::DriverLine;
 use hexcab_roster::{Options, Renamed};
 use hexcab_table::{ReadError, Rows};
 
@@ -62,7 +62,7 @@ pub fn read(path: &Path, options: &ReadOptions) -> Result<DriverFile, ReadError>
         theirs: column.theirs.clone(),
     });
     let roster = hexcab_roster::read(
-        |names| Rows::open_with(path, names),
+        |names| Rows::open(path, names),
         &Options {
             renamed: renamed.collect(),
             dates: options.dates,

@@ -4,6 +4,10 @@
 //! The format is detected from the first bytes, not from the file name. A pass needs memory for one
 //! block (PBF, at most 32 MiB) or one element (XML). Invalid input gives an error that says what to
 //! do, and never a panic.
+//!
+//! No crate is used for PBF, because files can be damaged. `osmpbf` 0.3 adds stored differences
+//! without an overflow check, silently drops invalid tags, reports a zstd blob as empty, and
+//! ignores the features that a file requires. `deny.toml` does not allow `osmpbfreader`'s licence.
 
 mod blocks;
 mod error;
@@ -34,7 +38,7 @@ impl<'a> Tags<'a> {
     }
 
     /// The value of the first of these keys that exists.
-    pub fn first_of(self, keys: &[&str]) -> Option<&'a str> {
+    pub(crate) fn first_of(self, keys: &[&str]) -> Option<&'a str> {
         keys.iter().find_map(|key| self.get(key))
     }
 }

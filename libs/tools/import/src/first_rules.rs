@@ -19,11 +19,7 @@ use crate::{ImportError, ImportRequest};
 ///
 /// # Errors
 /// Fails if the file cannot be written, or if the existing one has an invalid rule.
-pub fn write(request: &ImportRequest, area: Area) -> Result<bool, ImportError> {
-    write_with_reach(request, area, None)
-}
-
-pub(crate) fn write_with_reach(
+pub(crate) fn write(
     request: &ImportRequest,
     area: Area,
     reach_km: Option<u32>,
@@ -198,16 +194,7 @@ start_code = "app"          # people who order by phone need no code
 }
 
 fn quoted(text: &str) -> String {
-    let mut quoted = String::from('"');
-    for letter in text.chars() {
-        match letter {
-            '"' | '\\' => quoted.extend(['\\', letter]),
-            letter if letter.is_control() => quoted.push(' '),
-            letter => quoted.push(letter),
-        }
-    }
-    quoted.push('"');
-    quoted
+    toml::Value::from(text.replace(char::is_control, " ")).to_string()
 }
 
 #[cfg(test)]
@@ -223,9 +210,10 @@ mod tests {
             shifts: None,
             reading: crate::recording::Reading::default(),
             area: None,
+            region_km: 0,
             id: CityId::new("berlin").unwrap(),
             name: name.to_owned(),
-            time_zone: chrono_tz::Europe::Berlin,
+            time_zone: hexcab_cities::Tz::named("Europe/Berlin"),
             currency,
             times: crate::streets::Times::default(),
             out: "/nowhere".into(),
@@ -279,7 +267,7 @@ mod tests {
         let city = City::parse("city.toml", &uncommented).unwrap();
         assert!(city.trip.terminal && city.products[0].fare.prices_include_tax);
 
-        request.time_zone = chrono_tz::UTC;
+        request.time_zone = hexcab_cities::Tz::UTC;
         let city = City::parse("city.toml", &text(&request, AREA, None)).unwrap();
         assert_eq!(city.country(), None);
     }
@@ -289,13 +277,13 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let mut request = request("Berlin", Currency::Eur);
         request.out = dir.path().to_owned();
-        assert!(write(&request, AREA).unwrap());
+        assert!(write(&request, AREA, None).unwrap());
         let path = dir.path().join(CITY_FILE);
         let edited = std::fs::read_to_string(&path)
             .unwrap()
             .replace("7500", "8000");
         std::fs::write(&path, &edited).unwrap();
-        assert!(!write(&request, AREA).unwrap());
+        assert!(!write(&request, AREA, None).unwrap());
         assert_eq!(std::fs::read_to_string(&path).unwrap(), edited);
     }
 

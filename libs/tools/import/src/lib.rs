@@ -19,39 +19,40 @@
 //! same input always gives the same bytes. Nothing is downloaded, and no rides or shifts are
 //! invented.
 
-pub mod basemap;
-pub mod car;
+mod basemap;
+mod car;
 mod chains;
 pub mod drivers;
-pub mod extract;
+mod extract;
 pub mod first_rules;
-pub mod hours;
+mod hours;
 pub mod map;
 mod memory;
 pub mod places;
 pub mod recording;
 mod region;
 pub mod streets;
-pub mod summary;
-pub mod survey;
+mod summary;
+mod survey;
 
 use std::{
     io,
     path::{Path, PathBuf},
 };
 
-use chrono_tz::Tz;
-use hexcab_cities::{Area, CityError};
+use hexcab_cities::{Area, CityError, Tz};
 use hexcab_places::list::{PLACES_FILE, PlaceList};
 use hexcab_road::{GraphError, RoadGraph};
 use hexcab_types::{CityId, Currency, Point};
 
-use extract::{Extract, ExtractError};
-use map::MapError;
+pub use car::{Level, WayExclusion};
+pub use extract::{Extract, ExtractError};
 use places::PlacesError;
 use recording::{Files, Reading, Recording, RecordingError};
-use region::{Approaches, Region};
-use summary::{PlacesFound, Summary};
+use region::Approaches;
+pub use region::Region;
+use summary::PlacesFound;
+pub use summary::Summary;
 
 /// An import that would lose more of the streets fails.
 const SHARE_CUT_MAX: f64 = 0.5;
@@ -68,6 +69,8 @@ pub struct ImportRequest {
     pub reading: Reading,
     /// The area to import, or `None` for the whole extract.
     pub area: Option<Area>,
+    /// How far around the area main roads, towns, airports, stations and hospitals are kept.
+    pub region_km: u32,
     pub id: CityId,
     pub name: String,
     pub time_zone: Tz,
@@ -128,7 +131,7 @@ pub enum ImportError {
     #[error(transparent)]
     Places(#[from] PlacesError),
     #[error(transparent)]
-    Map(#[from] MapError),
+    Map(#[from] hexcab_basemap::BasemapError),
     /// The new street graph cannot be read.
     #[error(transparent)]
     Graph(#[from] GraphError),
@@ -151,19 +154,7 @@ pub fn import(
     request: &ImportRequest,
     report: ProgressCallback<'_>,
 ) -> Result<Summary, ImportError> {
-    import_with_region(request, 0, report)
-}
-
-/// Like [`import`]. Within `region_km` around the request's area, it also keeps main roads, towns,
-/// airports, stations and hospitals.
-///
-/// # Errors
-/// Fails for the same reasons as [`import`].
-pub fn import_with_region(
-    request: &ImportRequest,
-    region_km: u32,
-    report: ProgressCallback<'_>,
-) -> Result<Summary, ImportError> {
+    let region_km = request.region_km;
     let region = request.area.filter(|_| region_km > 0).map(|town| Region {
         town,
         radius_km: region_km,
@@ -172,9 +163,8 @@ pub fn import_with_region(
     // The CSV files are read before the streets, because the streets take longest and errors should
     // be reported early.
     let mut files = Files::read(request, report)?;
-    let (streets::Streets { network, branches }, elements) =
-        read_extract(&extract, request, region, report)?;
-    let Some(area) = network.town_area(region, &[]) else {
+    let (network, elements) = read_extract(&extract, request, region, report)?;
+    let Some(area) = network.area(region, &[]) else {
         return Err(no_streets(request, &network.found));
     };
     if network.meets_antimeridian() {
@@ -194,7 +184,6 @@ pub fn import_with_region(
     };
     std::fs::create_dir_all(&request.out).map_err(unwritten)?;
     streets::write(&network, &request.out).map_err(unwritten)?;
-    streets::write_branches(&branches, &network.names, &request.out).map_err(unwritten)?;
     report(ImportProgress::Step("wrote the street graph"));
     // The folder can have the factors of an earlier import. The new ones are computed with the
     // graph, so it must be read without any.
@@ -217,7 +206,7 @@ pub fn import_with_region(
         "wrote the places for the address search",
     ));
     // Houses stand beside and behind the last junctions.
-    let served = network.town_area(region, &points(&places)).unwrap_or(area);
+    let served = network.area(region, &points(&places)).unwrap_or(area);
     let map_file = request.out.join(places::BASEMAP_FILE);
     let is_map_drawn = map::draw(&elements, &places, served, &map_file)?;
     drop(elements);
@@ -228,8 +217,7 @@ pub fn import_with_region(
         hours::write(&speeds.factors, &request.out).map_err(unwritten)?;
     }
     recording::write(&recording, request, &request.out).map_err(unwritten)?;
-    let kept_rules =
-        !first_rules::write_with_reach(request, served, region.map(|region| region.radius_km))?;
+    let kept_rules = !first_rules::write(request, served, region.map(|region| region.radius_km))?;
     let places = PlacesFound::new(&places, unreachable, is_map_drawn);
     Ok(Summary::new(
         request, &network, &recording, speeds, places, kept_rules,
@@ -241,21 +229,20 @@ fn read_extract(
     request: &ImportRequest,
     region: Option<Region>,
     report: ProgressCallback<'_>,
-) -> Result<(streets::Streets, Vec<survey::Element>), ExtractError> {
+) -> Result<(streets::Network, Vec<survey::Element>), ExtractError> {
     let mut inside = request
         .area
         .map(|area| streets::nodes_inside(extract, area, report))
         .transpose()?;
-    let elements = survey::read_with_region(extract, inside.as_deref(), region, report)?;
+    let elements = survey::read(extract, inside.as_deref(), region, report)?;
     report(ImportProgress::Step("read the places"));
     if let Some(region) = region {
         let approaches = Approaches::new(region, &elements);
         let is_wanted = |point| region.town.contains(point) || approaches.contains(point);
         inside = Some(streets::nodes_where(extract, &is_wanted, report)?);
     }
-    let streets =
-        streets::read_with_region(extract, inside.as_deref(), region, &request.times, report)?;
-    Ok((streets, elements))
+    let network = streets::read(extract, inside.as_deref(), region, &request.times, report)?;
+    Ok((network, elements))
 }
 
 /// Every point that the search can offer.

@@ -9,10 +9,10 @@ mod sea;
 mod tags;
 mod tiles;
 
-use std::{collections::BTreeMap, io, ops::RangeInclusive, path::Path};
+use std::{collections::BTreeMap, ops::RangeInclusive, path::Path};
 
 use hexcab_basemap::{
-    Archive, ArchiveWriter, BasemapError, Tile, TileId,
+    Archive, BasemapError, Tile, TileId,
     geometry::{Rectangle, Xy, project},
     layer_builder::LayerBuilder,
     tile::{Layer, Shape, Value},
@@ -25,7 +25,7 @@ use crate::{
     chains::{self, Directions, Line},
     survey::Element,
 };
-pub use tags::Drawn;
+pub(crate) use tags::Drawn;
 use tiles::Feature;
 
 /// At the lowest zoom a screen shows a region. The apps enlarge the tiles of the highest one.
@@ -57,30 +57,17 @@ const USED: [(&str, &[&str]); 6] = [
     ("places", &["name", "min_zoom", "sort_key"]),
 ];
 
-/// A map that cannot be made.
-#[derive(Debug, thiserror::Error)]
-pub enum MapError {
-    #[error(transparent)]
-    Read(#[from] BasemapError),
-    #[error("cannot write {file}")]
-    Write {
-        file: String,
-        #[source]
-        source: io::Error,
-    },
-}
-
 /// Writes the map of an extract. Returns false, and writes nothing, if the file is a map from
 /// elsewhere.
 ///
 /// # Errors
 /// Fails if the file cannot be written.
-pub fn draw(
+pub(crate) fn draw(
     elements: &[Element],
     places: &PlaceList,
     area: Area,
     out: &Path,
-) -> Result<bool, MapError> {
+) -> Result<bool, BasemapError> {
     if Archive::open(out).is_ok_and(|existing| !existing.is_own()) {
         return Ok(false);
     }
@@ -98,14 +85,14 @@ pub fn draw(
             .with("sort_key", 100 - importance)
     }));
     features.extend(labels(places));
-    let mut writer = ArchiveWriter::default();
-    for zoom in ZOOMS {
-        for (id, layers) in tiles::cut(&features, bounds, zoom) {
-            let layers = layers.into_values().map(LayerBuilder::finish).collect();
-            writer.add(id, &Tile { layers });
-        }
-    }
-    write(&writer, bounds, out).map(|()| true)
+    let tiles = ZOOMS.flat_map(|zoom| {
+        let mut tiles = Vec::from_iter(tiles::cut(&features, bounds, zoom));
+        tiles.sort_by_cached_key(|(id, _)| id.number());
+        tiles
+            .into_iter()
+            .map(|(id, layers)| Ok((id, finish(layers))))
+    });
+    hexcab_basemap::write(out, bounds, ZOOMS, tiles).map(|()| true)
 }
 
 /// Writes the part of a downloaded map that the apps show of an area, and adds the house numbers
@@ -113,25 +100,31 @@ pub fn draw(
 ///
 /// # Errors
 /// Fails if a file cannot be read or written.
-pub fn cut(source: &Path, places: &PlaceList, area: Area, out: &Path) -> Result<(), MapError> {
-    let source = Archive::open(source)?;
+pub fn cut(source: &Path, places: &PlaceList, area: Area, out: &Path) -> Result<(), BasemapError> {
+    let source = &Archive::open(source)?;
     let bounds = bounds(area).grown(MARGIN);
     let labels: Vec<Feature> = labels(places).collect();
-    let mut writer = ArchiveWriter::default();
-    for zoom in ZOOMS {
+    let tiles = ZOOMS.flat_map(|zoom| {
         let mut added = tiles::cut(&labels, bounds, zoom);
-        for id in TileId::covering(bounds, zoom) {
-            if let Some(tile) = source.tile(id)? {
+        let mut ids = Vec::from_iter(TileId::covering(bounds, zoom));
+        ids.sort_by_cached_key(|id| id.number());
+        ids.into_iter().filter_map(move |id| {
+            let tile = source.tile(id).transpose()?;
+            Some(tile.map(|tile| {
                 let mut layers = added.remove(&id).unwrap_or_default();
                 for layer in &tile.layers {
                     copy_used(layer, &mut layers);
                 }
-                let layers = layers.into_values().map(LayerBuilder::finish).collect();
-                writer.add(id, &Tile { layers });
-            }
-        }
-    }
-    write(&writer, bounds, out)
+                (id, finish(layers))
+            }))
+        })
+    });
+    hexcab_basemap::write(out, bounds, ZOOMS, tiles)
+}
+
+fn finish(layers: tiles::Layers) -> Tile {
+    let layers = layers.into_values().map(LayerBuilder::finish).collect();
+    Tile { layers }
 }
 
 fn copy_used(source: &Layer, layers: &mut tiles::Layers) {
@@ -164,13 +157,6 @@ fn copy_used(source: &Layer, layers: &mut tiles::Layers) {
             );
         }
     }
-}
-
-fn write(writer: &ArchiveWriter, bounds: Rectangle, out: &Path) -> Result<(), MapError> {
-    writer.write(bounds, out).map_err(|source| MapError::Write {
-        file: out.display().to_string(),
-        source,
-    })
 }
 
 fn drawn_features(elements: &[Element], bounds: Rectangle) -> Vec<Feature> {

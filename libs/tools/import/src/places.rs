@@ -14,17 +14,18 @@ use hexcab_places::{
     list::{NamedPlace, PlaceList},
     streets::{self, NamedLine},
 };
-use hexcab_road::{GraphError, ReadError, RoadGraph, rows::Rows};
+use hexcab_road::{GraphError, RoadGraph};
+use hexcab_table::{ReadError, Rows};
 use hexcab_types::Point;
 
 use crate::{basemap, survey::Element};
 use collection::Collection;
 pub use hexcab_cities::map::MAP_FILE as BASEMAP_FILE;
 use tags::Kind;
-pub use tags::PlaceTags;
+pub(crate) use tags::PlaceTags;
 
 /// House numbers in a data folder: `street,number,lat,lon`.
-pub const ADDRESSES_FILE: &str = "addresses.csv.gz";
+pub(crate) const ADDRESSES_FILE: &str = "addresses.csv.gz";
 
 /// A map shows more than the town of the street graph, such as the other side of a bay. Of it,
 /// places up to this far from a street are used.
@@ -58,7 +59,7 @@ pub fn from_data(data_dir: &Path) -> Result<PlaceList, PlacesError> {
     }
     let addresses = data_dir.join(ADDRESSES_FILE);
     if addresses.is_file() {
-        add_houses(Rows::open(&addresses)?, &mut collection)?;
+        add_houses(Rows::open(&addresses, &[])?, &mut collection)?;
     }
     let graph = RoadGraph::read(data_dir)?;
     let is_near = |at| {
@@ -86,12 +87,6 @@ fn add_houses(mut rows: Rows, collection: &mut Collection) -> Result<(), ReadErr
     Ok(())
 }
 
-/// Collects the places of an extract. Also returns how many were left out because they are too far
-/// from the street graph.
-pub fn from_elements(elements: &[Element], graph: &RoadGraph) -> (PlaceList, usize) {
-    collect(elements, |at| graph.stop_for(at).is_some())
-}
-
 /// The category and the middle of each named place.
 pub(crate) fn categories(elements: &[Element]) -> impl Iterator<Item = (&str, Point)> {
     elements.iter().filter_map(|element| {
@@ -100,6 +95,8 @@ pub(crate) fn categories(elements: &[Element]) -> impl Iterator<Item = (&str, Po
     })
 }
 
+/// Collects the places of an extract. Also returns how many were left out because no car reaches
+/// them.
 pub(crate) fn collect(
     elements: &[Element],
     is_reachable: impl Fn(Point) -> bool,

@@ -28,28 +28,27 @@ mod shifts;
 mod skipped;
 mod write;
 
-use chrono_tz::Tz;
-use hexcab_cities::Area;
+use hexcab_cities::{Area, Tz};
 use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes as _};
 
 use crate::{
     ImportProgress, ProgressCallback,
     hours::{self, BOARDING_S, FittedFactors, TimedRide, TooFewRides},
 };
-pub use cabs::Cabs;
+pub(crate) use cabs::Cabs;
 
-pub use self::rows::Ride;
-pub use self::rows::Shift;
+pub(crate) use self::rows::Ride;
+pub(crate) use self::rows::Shift;
 pub use hexcab_table::times::DateOrder;
 pub use reading::{ColumnName, Reading};
-pub use rides::{Rides, rides};
-pub use shifts::{SHIFT_GAP_S, Shifts, shifts};
+pub(crate) use rides::{Rides, rides};
+pub(crate) use shifts::{SHIFT_GAP_S, Shifts, shifts};
 pub use skipped::{RecordingError, SkippedRows};
-pub use write::write;
+pub(crate) use write::write;
 
 /// The rides and shifts of the user's files, before they are compared with the streets.
 #[derive(Debug, Default)]
-pub struct Files {
+pub(crate) struct Files {
     rides: Option<Rides>,
     shifts: Option<Shifts>,
     cabs: Cabs,
@@ -85,7 +84,7 @@ impl Files {
     /// # Errors
     /// Fails if most of them are elsewhere, and says if they seem to be mixed up. Also fails if most
     /// durations are impossible.
-    pub fn locate(&mut self, area: Area) -> Result<(), RecordingError> {
+    pub(crate) fn locate(&mut self, area: Area) -> Result<(), RecordingError> {
         if let Some(rides) = &mut self.rides {
             let ends: [fn(&Ride) -> hexcab_types::Point; 2] = [|ride| ride.from, |ride| ride.to];
             for (columns, end) in rides.places.iter().zip(ends) {
@@ -111,7 +110,7 @@ impl Files {
 
 /// A ride with its duration, as it is written.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct RecordedRide {
+pub(crate) struct RecordedRide {
     pub ride: Ride,
     /// The recorded duration, or else an estimate from the street graph.
     pub duration_s: u32,
@@ -121,7 +120,7 @@ pub struct RecordedRide {
 
 /// The rides and shifts after they were compared with the street graph.
 #[derive(Debug, Default)]
-pub struct Recording {
+pub(crate) struct Recording {
     /// The rides sorted by pickup time, or `None` if no file was given.
     pub rides: Option<Vec<RecordedRide>>,
     /// Whether the rides say which cab they belong to.
@@ -202,7 +201,7 @@ impl Recording {
     /// # Errors
     /// Fails if there are too few usable rides. The error says how many there are and why the
     /// others were left out.
-    pub fn fit(
+    pub(crate) fn fit(
         &self,
         graph: &RoadGraph,
         zone: Tz,

@@ -12,7 +12,7 @@ use crate::{extract::Tags, places, survey::Element};
 const SQUARE_E7: i32 = 50_000;
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Region {
+pub struct Region {
     pub town: Area,
     /// From the edge of the town.
     pub radius_km: u32,

@@ -39,12 +39,12 @@ use crate::{
     region::Region,
 };
 use arcs::Arcs;
-pub(crate) use branches::Branch;
+use branches::Branch;
 pub use collect::nodes_inside;
 pub(crate) use collect::nodes_where;
 pub use edges::{Edge, Times};
 pub use write::write;
-pub(crate) use write::{degrees, table, write_branches};
+pub(crate) use write::{degrees, table};
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Network {
@@ -56,13 +56,9 @@ pub struct Network {
     pub names: Vec<String>,
     /// Each has junctions that a car must not pass one after another.
     pub forbidden_turns: Vec<Vec<u32>>,
+    /// The roads that were left out, where they branch off.
+    branches: Vec<Branch>,
     pub found: StreetStatistics,
-}
-
-/// A network with the roads that branch off it.
-pub(crate) struct Streets {
-    pub network: Network,
-    pub branches: Vec<Branch>,
 }
 
 /// The statistics of an extract: what was read and what was left out.
@@ -120,7 +116,7 @@ impl StreetStatistics {
     }
 
     /// The share of the public streets that was left out because it is not connected.
-    pub fn share_cut(&self) -> f64 {
+    pub(crate) fn share_cut(&self) -> f64 {
         self.metres_cut / self.metres.max(1.0)
     }
 }
@@ -144,19 +140,10 @@ pub struct Island {
 pub fn read(
     extract: &Extract,
     inside: Option<&[i64]>,
-    times: &Times,
-    report: ProgressCallback<'_>,
-) -> Result<Network, ExtractError> {
-    Ok(read_with_region(extract, inside, None, times, report)?.network)
-}
-
-pub(crate) fn read_with_region(
-    extract: &Extract,
-    inside: Option<&[i64]>,
     region: Option<Region>,
     times: &Times,
     report: ProgressCallback<'_>,
-) -> Result<Streets, ExtractError> {
+) -> Result<Network, ExtractError> {
     let mut found = StreetStatistics::default();
     let mut ways = collect::ways(extract, inside, region, &mut found, report)?;
     report(ImportProgress::Step(&format!(
@@ -190,9 +177,10 @@ pub(crate) fn read_with_region(
         edges: joined.edges,
         names: ways.names,
         forbidden_turns: Vec::new(),
+        branches,
         found: StreetStatistics::default(),
     };
-    let network = Network {
+    Ok(Network {
         forbidden_turns: turns::forbidden(
             &ways.restrictions,
             &network,
@@ -201,23 +189,13 @@ pub(crate) fn read_with_region(
         ),
         found,
         ..network
-    };
-    Ok(Streets { network, branches })
+    })
 }
 
 impl Network {
-    /// The smallest area with all junctions, rounded outwards. Returns `None` if there are none.
-    pub fn area(&self) -> Option<Area> {
-        self.area_with(&[])
-    }
-
-    /// Like [`Self::area`], with further points.
-    pub fn area_with(&self, others: &[Point]) -> Option<Area> {
-        self.town_area(None, others)
-    }
-
-    /// Like [`Self::area_with`], without the roads of a region and without ferries.
-    pub(crate) fn town_area(&self, region: Option<Region>, others: &[Point]) -> Option<Area> {
+    /// The smallest area with all junctions and `others`, rounded outwards, without the roads of a
+    /// region and without ferries. Returns `None` if there are none.
+    pub(crate) fn area(&self, region: Option<Region>, others: &[Point]) -> Option<Area> {
         let points = || {
             self.edges
                 .iter()
@@ -248,14 +226,14 @@ impl Network {
     }
 
     /// Whether streets end at the 180th meridian or cross it. OpenStreetMap splits streets there.
-    pub fn meets_antimeridian(&self) -> bool {
+    pub(crate) fn meets_antimeridian(&self) -> bool {
         const BESIDE_E7: i32 = 1_799_999_000;
         let ends = self.junctions.iter().map(|(point, _)| point);
         let bends = self.edges.iter().flat_map(|edge| &edge.shape);
         ends.chain(bends)
             .any(|point| point.lon_e7().abs() >= BESIDE_E7)
             || self
-                .area()
+                .area(None, &[])
                 .is_some_and(|area| area.east - area.west > 180.0)
     }
 

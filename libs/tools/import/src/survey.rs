@@ -41,20 +41,11 @@ pub struct Element {
     pub holes: Vec<Line>,
 }
 
-/// Reads all elements, or those with a node `inside` an area.
+/// Reads all elements, or those with a node `inside` an area and the destinations of a region.
 ///
 /// # Errors
 /// Fails if the extract cannot be read.
 pub fn read(
-    extract: &Extract,
-    inside: Option<&[i64]>,
-    report: ProgressCallback<'_>,
-) -> Result<Vec<Element>, ExtractError> {
-    read_with_region(extract, inside, None, report)
-}
-
-/// Like [`read`], and also the destinations of a region.
-pub(crate) fn read_with_region(
     extract: &Extract,
     inside: Option<&[i64]>,
     region: Option<Region>,

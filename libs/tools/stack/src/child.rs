@@ -17,6 +17,7 @@ use std::{
 };
 
 use async_trait::async_trait;
+use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use hexcab_chassis::Tasks;
 use nix::sys::signal::Signal;
 use parking_lot::Mutex;
@@ -56,7 +57,7 @@ exec "$@" 3<&-
 
 /// How to start a program.
 #[derive(Debug, Clone)]
-pub struct Spec {
+pub(crate) struct Spec {
     pub name: String,
     pub program: PathBuf,
     pub arguments: Vec<String>,
@@ -71,7 +72,7 @@ pub struct Spec {
 
 /// Work that must be done before each start of a program.
 #[async_trait]
-pub trait Prepare: std::fmt::Debug + Send + Sync {
+pub(crate) trait Prepare: std::fmt::Debug + Send + Sync {
     /// Prepares the start, and returns additional arguments. `previous_starts` counts the earlier
     /// attempts. A failure is handled like a crash of the program.
     async fn prepare(&self, previous_starts: u32) -> anyhow::Result<Vec<String>>;
@@ -114,7 +115,7 @@ impl Running {
 
 impl Child {
     /// Creates the supervisor without starting the program.
-    pub fn new(spec: Spec) -> Self {
+    pub(crate) fn new(spec: Spec) -> Self {
         let (requests, incoming) = mpsc::channel(8);
         Self {
             spec: Mutex::new(spec),
@@ -129,7 +130,7 @@ impl Child {
 
     /// Adds work that must be done before each start.
     #[must_use]
-    pub fn prepared_by(self, prepare: impl Prepare + 'static) -> Self {
+    pub(crate) fn prepared_by(self, prepare: impl Prepare + 'static) -> Self {
         Self {
             prepare: Some(Box::new(prepare)),
             ..self
@@ -140,8 +141,12 @@ impl Child {
         self.spec.lock().name.clone()
     }
 
+    pub(crate) fn log(&self) -> PathBuf {
+        self.spec.lock().log.clone()
+    }
+
     /// Sets the program for the next start.
-    pub fn set_program(&self, program: PathBuf) {
+    pub(crate) fn set_program(&self, program: PathBuf) {
         self.spec.lock().program = program;
     }
 
@@ -153,7 +158,7 @@ impl Child {
             .push((variable.to_owned(), value.to_owned()));
     }
 
-    pub fn run_in_task(self: &Arc<Self>, task: &'static str, tasks: &Tasks) {
+    pub(crate) fn run_in_task(self: &Arc<Self>, task: &'static str, tasks: &Tasks) {
         let child = self.clone();
         tasks.spawn(task, async move {
             child.run().await;
@@ -167,7 +172,7 @@ impl Child {
         let Some(mut incoming) = self.incoming.lock().take() else {
             return;
         };
-        let mut backoff = Backoff::default();
+        let mut delays = restart_delays();
         let mut previous_starts = 0;
         loop {
             if !self.wait_until_allowed(&mut incoming).await {
@@ -182,7 +187,7 @@ impl Child {
                 EndReason::Restarted => continue,
                 EndReason::Exited(how) => how,
             };
-            let pause = backoff.after(started_at.elapsed());
+            let pause = next_delay(&mut delays, started_at.elapsed());
             self.report(&how, pause);
             self.status.send_modify(|status| status.restarts += 1);
             tokio::select! {
@@ -427,22 +432,19 @@ fn describe(status: ExitStatus) -> String {
     }
 }
 
-/// The delay before a crashed process is restarted.
-#[derive(Debug, Default)]
-struct Backoff {
-    next: Option<Duration>,
+fn restart_delays() -> ExponentialBackoff {
+    ExponentialBuilder::new()
+        .with_min_delay(BACKOFF_FIRST)
+        .with_max_delay(BACKOFF_MAX)
+        .without_max_times()
+        .build()
 }
 
-impl Backoff {
-    fn after(&mut self, lived: Duration) -> Duration {
-        let pause = if lived >= STABLE_AFTER {
-            BACKOFF_FIRST
-        } else {
-            self.next.unwrap_or(BACKOFF_FIRST)
-        };
-        self.next = Some((pause * 2).min(BACKOFF_MAX));
-        pause
+fn next_delay(delays: &mut ExponentialBackoff, lived: Duration) -> Duration {
+    if lived >= STABLE_AFTER {
+        *delays = restart_delays();
     }
+    delays.next().unwrap_or(BACKOFF_MAX)
 }
 
 #[cfg(test)]

@@ -36,7 +36,7 @@ use crate::{
 };
 
 /// The folder of the city on a fleet's server.
-pub const SERVER_DIR: &str = "/var/lib/hexcab/data";
+pub(crate) const SERVER_DIR: &str = "/var/lib/hexcab/data";
 /// The file with the addresses and other details of a running city.
 pub const CITY_FILE: &str = "city.json";
 /// The directory with the changed rules of a built-in city, and their history.
@@ -75,7 +75,7 @@ pub fn remembered_options(dir: &Path) -> anyhow::Result<OptionsFile> {
 }
 
 #[derive(Debug)]
-pub struct Folder {
+pub(crate) struct Folder {
     path: PathBuf,
     temporary: Mutex<Option<tempfile::TempDir>>,
     was_interrupted: bool,
@@ -140,7 +140,7 @@ impl Folder {
     }
 
     /// Whether the last city in this folder has ended without stopping its processes.
-    pub fn was_interrupted(&self) -> bool {
+    pub(crate) fn was_interrupted(&self) -> bool {
         self.was_interrupted
     }
 
@@ -150,7 +150,7 @@ impl Folder {
     }
 
     /// Whether the folder is deleted when the city ends.
-    pub fn is_temporary(&self) -> bool {
+    pub(crate) fn is_temporary(&self) -> bool {
         self.temporary.lock().is_some()
     }
 
@@ -266,18 +266,14 @@ pub(crate) fn state_of(dir: &Path, service: &str) -> PathBuf {
 /// Locks the folder, and returns whether a killed city has left its files. They are removed before
 /// the lock is taken, because with the lock other commands would take that city for a running one.
 fn take_over(dir: &Path) -> anyhow::Result<(File, bool)> {
-    let other = CityFile::read(dir)?.filter(|other| other.is_running(dir));
     let cannot_lock = || format!("cannot lock {}", dir.display());
-    // A city of an older release runs without the lock.
-    if other.as_ref().is_none_or(|other| other.holds_lock)
-        && let Some(unused) = lock::keep_unused(dir).with_context(cannot_lock)?
-    {
+    if let Some(unused) = lock::keep_unused(dir).with_context(cannot_lock)? {
         let was_interrupted = remove_leftovers(dir)?;
         if let Some(lock) = lock::acquire(unused).with_context(cannot_lock)? {
             return Ok((lock, was_interrupted));
         }
     }
-    let process = other.map(|other| format!(" (process {})", other.pid));
+    let process = CityFile::read(dir)?.map(|other| format!(" (process {})", other.pid));
     bail!(
         "a city is already running in {}{}; stop it or choose another directory with --dir",
         dir.display(),

@@ -44,15 +44,16 @@ pub enum Probe {
 
 /// Returns why the process is not ready, or `None` if it is.
 pub async fn problem(probe: &Probe) -> Option<String> {
-    let result = match probe {
-        Probe::Grpc(url) => tokio::time::timeout(CHECK_TIMEOUT, check_grpc(url)).await,
-        Probe::Http(url) => tokio::time::timeout(CHECK_TIMEOUT, check_http(url)).await,
-        Probe::Postgres(url) => tokio::time::timeout(CHECK_TIMEOUT, check_postgres(url)).await,
-        Probe::Kafka(address) => tokio::time::timeout(CHECK_TIMEOUT, check_kafka(address)).await,
-        Probe::Cassandra(address) => {
-            tokio::time::timeout(CHECK_TIMEOUT, check_cassandra(address)).await
+    let check = async {
+        match probe {
+            Probe::Grpc(url) => check_grpc(url).await,
+            Probe::Http(url) => check_http(url).await,
+            Probe::Postgres(url) => check_postgres(url).await,
+            Probe::Kafka(address) => check_kafka(address).await,
+            Probe::Cassandra(address) => check_cassandra(address).await,
         }
     };
+    let result = tokio::time::timeout(CHECK_TIMEOUT, check).await;
     result.unwrap_or_else(|_| Some("does not answer".to_owned()))
 }
 
@@ -65,17 +66,9 @@ async fn check_grpc(url: &str) -> Option<String> {
         Ok(channel) => channel,
         Err(_) => return Some("does not listen yet".to_owned()),
     };
-    let check = async |service: &str| {
-        let service = service.to_owned();
-        HealthClient::new(channel.clone())
-            .check(HealthCheckRequest { service })
-            .await
-    };
-    let response = match check(hexcab_chassis::DEPENDENCIES_HEALTH).await {
-        // Up to 0.1.5, the empty name says the same.
-        Err(status) if status.code() == tonic::Code::NotFound => check("").await,
-        response => response,
-    };
+    let service = hexcab_chassis::DEPENDENCIES_HEALTH.to_owned();
+    let mut client = HealthClient::new(channel);
+    let response = client.check(HealthCheckRequest { service }).await;
     match response.map(|response| response.into_inner().status()) {
         Ok(ServingStatus::Serving) => None,
         Ok(ServingStatus::NotServing | ServingStatus::Unknown | ServingStatus::ServiceUnknown) => {

@@ -38,10 +38,6 @@ pub mod stop;
 mod stores;
 pub mod terminal;
 
-// Released paths.
-mod released;
-pub use released::*;
-
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
@@ -60,21 +56,21 @@ use crate::{
     machine::kept_ports,
     stores::{kafka::change, stored_city},
 };
+use database::Database;
 use fleet::{options_file::OptionsFile, public_url::PublicUrl};
 use folder::{CityFile, Folder};
-use machine::ports::Ports;
+use ports::Ports;
 use prepare::{CityPorts, prepare_city};
 use process::Process as _;
+use running::Running;
 use services::RequestedPorts;
 use settings::ServiceSetting;
 use stop::Stop;
-pub use stores::Programs;
-use stores::database::Database;
 
-pub use endpoints::test_city::is_test_city;
-pub use faults::{processes, sandbox::SandboxRules};
-pub use machine::{disk, private_file};
-pub use running::Running;
+pub use endpoints::{control, metrics, sign_in, test_city::is_test_city};
+pub use faults::{node, processes, sandbox::SandboxRules};
+pub use machine::{disk, ports, private_file};
+pub use stores::{Programs, broker, cassandra, database, kafka, outboxes};
 
 /// The longest time for open requests to the endpoints of `hexcab up` at shutdown.
 const ENDPOINTS_STOP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -143,6 +139,11 @@ pub struct Options {
     pub remembered: Option<OptionsFile>,
     /// Whether [`Self::city`] is the default that nobody has chosen.
     pub is_default_city: bool,
+    /// The number of gateway processes, up to [`open_files::GATEWAYS_MAX`]. They share the port of
+    /// the REST API and the WebSockets.
+    pub gateways: u8,
+    /// Further settings of Postgres, as `name=value`.
+    pub postgres_settings: Vec<String>,
 }
 
 impl Default for Options {
@@ -165,6 +166,8 @@ impl Default for Options {
             public_url: None,
             remembered: None,
             is_default_city: true,
+            gateways: 1,
+            postgres_settings: Vec::new(),
         }
     }
 }
@@ -181,41 +184,7 @@ impl Stack {
     /// # Errors
     /// Fails when a program is missing or a service does not become healthy. The error contains the
     /// end of the service's log.
-    pub async fn start(options: Options, stop: &Stop) -> anyhow::Result<Self> {
-        Self::start_with_gateways(options, 1, stop).await
-    }
-
-    /// Starts a city with up to [`open_files::GATEWAYS_MAX`] gateway processes. They share the port of
-    /// the REST API and the WebSockets.
-    ///
-    /// # Errors
-    /// See [`Self::start`].
-    pub async fn start_with_gateways(
-        options: Options,
-        gateways: u8,
-        stop: &Stop,
-    ) -> anyhow::Result<Self> {
-        Self::launch(options, gateways, Vec::new(), stop).await
-    }
-
-    /// Starts a city whose Postgres has these settings (`name=value`).
-    ///
-    /// # Errors
-    /// See [`Self::start`].
-    pub async fn start_with_postgres_settings(
-        options: Options,
-        settings: Vec<String>,
-        stop: &Stop,
-    ) -> anyhow::Result<Self> {
-        Self::launch(options, 1, settings, stop).await
-    }
-
-    async fn launch(
-        mut options: Options,
-        gateways: u8,
-        postgres_settings: Vec<String>,
-        stop: &Stop,
-    ) -> anyhow::Result<Self> {
+    pub async fn start(mut options: Options, stop: &Stop) -> anyhow::Result<Self> {
         let started_at = Instant::now();
         open_files::raise_soft_limit();
         terminal::title(format_args!("hexcab: starting the city {}", options.city));
@@ -234,19 +203,11 @@ impl Stack {
                 kept_ports::plan(&mut options, &folder, &mut ports),
             )
             .await?;
-        let gateway_replicas = (1..gateways)
+        let gateway_replicas = (1..options.gateways)
             .map(|_| ports.take(None))
             .collect::<anyhow::Result<_>>()?;
         terminal::step("preparing postgres");
-        let started = start_database(
-            &mut options,
-            &folder,
-            plan.postgres,
-            postgres_settings,
-            stop,
-        )
-        .await;
-        let database = match started {
+        let database = match start_database(&mut options, &folder, plan.postgres, stop).await {
             Ok(database) => Arc::new(database),
             Err(error) => {
                 folder.close().await;
@@ -352,13 +313,12 @@ async fn start_database(
     options: &mut Options,
     folder: &Folder,
     port: u16,
-    settings: Vec<String>,
     stop: &Stop,
 ) -> anyhow::Result<Database> {
     let city = rules::load(&options.city, Some(folder.path()))?.city;
     let home = folder.path().join("postgres");
-    let database =
-        Database::start_with_settings(home, port, options.durability, settings, stop).await?;
+    let settings = options.postgres_settings.clone();
+    let database = Database::start(home, port, options.durability, settings, stop).await?;
     let wanted = stored_city::Wanted {
         id: city.id.as_str(),
         is_default: options.is_default_city,

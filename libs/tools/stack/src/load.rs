@@ -15,7 +15,6 @@ use tokio::{
     process::{Child, Command},
 };
 
-pub use crate::settings::settings_for_accounts;
 use crate::{child, folder::CityFile, stop::Stop, terminal};
 
 /// What the simulator does, and for how long.
@@ -35,7 +34,8 @@ pub struct Load<'a> {
     pub drivers: Option<usize>,
     /// The folder with recorded rides and shifts.
     pub data: Option<PathBuf>,
-    /// Whether riders and drivers have accounts. The city then needs the [`settings_for_accounts`].
+    /// Whether riders and drivers have accounts. The city then needs
+    /// [`crate::settings::settings_for_accounts`].
     pub accounts: bool,
     pub extra_arguments: &'a [&'a str],
 }

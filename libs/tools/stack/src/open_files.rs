@@ -11,7 +11,7 @@ pub const GATEWAYS_MAX: u8 = 4;
 
 /// Raises the soft limit of this process as far as allowed and useful. Processes that it starts
 /// later inherit the limit.
-pub fn raise_soft_limit() {
+pub(crate) fn raise_soft_limit() {
     hexcab_chassis::open_files::raise_soft_limit(MAX_USEFUL);
 }
 

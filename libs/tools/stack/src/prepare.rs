@@ -26,7 +26,7 @@ use crate::{
         test_drivers::TestDrivers,
     },
     faults::{links::Links, node::Node},
-    folder::{CityFile, Folder, ServiceEntry, StoreEntry},
+    folder::{CityFile, Folder, ServiceEntry, StoreEntry, keys},
     health::Probe,
     machine::ports::Ports,
     open_files::GATEWAYS_MAX,
@@ -76,9 +76,7 @@ pub(crate) async fn prepare_city(
         &database,
     );
     let running_stores = match made {
-        Ok(store_processes) => {
-            RunningStores::start(database, store_processes, &folder, &plan, &supervisors)
-        }
+        Ok(store_processes) => RunningStores::start(database, store_processes, &plan, &supervisors),
         Err(error) => {
             database.stop().await;
             folder.close().await;
@@ -162,9 +160,13 @@ async fn prepare(
     } else {
         TraceIndex::default()
     };
-    let receiver = Receiver::start(ports.otlp, options.otlp.as_deref(), index, endpoints).await?;
-    let keys = folder.keys()?;
     let is_trial = options.public_url.is_none();
+    // Not the service token, because a service can be told to send its telemetry elsewhere.
+    let otlp_token = (!is_trial).then(keys::random);
+    let senders = otlp_token.clone().map_or(Access::Open, Access::Token);
+    let collector = options.otlp.as_deref();
+    let receiver = Receiver::start(ports.otlp, collector, index, &senders, endpoints).await?;
+    let keys = folder.keys()?;
     let access = if is_trial {
         Access::Open
     } else {
@@ -206,6 +208,7 @@ async fn prepare(
         kafka_password: running_stores.kafka.password().map(str::to_owned),
         stores: options.stores,
         otlp: url(links.collector_port(ports.otlp)),
+        otlp_token,
         lines: options.otlp.is_some(),
         clock: clock(options, folder).to_string(),
         faults: options.faults,
@@ -226,27 +229,22 @@ async fn prepare(
         .map(|store| (store.name.to_owned(), StoreEntry { pid: None }));
     let mut file = city_file(&specs, stores.collect());
     file.options = flags::arguments(options);
+    file.data_dir = options.data.clone();
     file.program = hexcab(binaries)?;
     let mut services = Vec::new();
     for service in specs.services() {
         let child = Arc::new(Child::new(specs.spec(service)?));
         services.push(child.clone());
-        members.push(Member {
-            name: service.name(),
-            process: child,
-            probe: specs.probe(service),
-            log: folder.log(service.name()),
-        });
+        members.push(Member::supervised(
+            service.name(),
+            child,
+            specs.probe(service),
+        ));
     }
     for (name, &port) in GATEWAY_REPLICAS.into_iter().zip(gateway_replicas) {
         let child = Arc::new(Child::new(specs.gateway_replica(name, port)?));
         services.push(child.clone());
-        members.push(Member {
-            name,
-            process: child,
-            probe: Probe::Grpc(url(port)),
-            log: folder.log(name),
-        });
+        members.push(Member::supervised(name, child, Probe::Grpc(url(port))));
         file.services.insert(
             name.to_owned(),
             ServiceEntry {
@@ -294,7 +292,6 @@ fn city_file(specs: &ServiceSpecs<'_>, stores: BTreeMap<String, StoreEntry>) -> 
         service_token_file: specs.keys.service_token.clone(),
         public_url: specs.public_url.as_ref().map(ToString::to_string),
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        holds_lock: true,
         ..CityFile::default()
     }
 }

@@ -36,7 +36,7 @@ pub(crate) const READY_POLL: Duration = Duration::from_millis(200);
 const MAX_CRASHES: u32 = 4;
 
 /// The state that the control endpoint also uses.
-pub struct Running {
+pub(crate) struct Running {
     pub(crate) options: Options,
     pub(crate) plan: PortPlan,
     pub(crate) access: Access,

@@ -13,11 +13,11 @@ mod specs;
 
 use serde::{Deserialize, Serialize};
 
-pub use environment::Environment;
+pub(crate) use environment::Environment;
 pub use port_plan::{PortPlan, RequestedPorts, listen, url};
 pub use programs::{binaries, hexcab};
 pub(crate) use programs::{link_own_program, replacement};
-pub use specs::ServiceSpecs;
+pub(crate) use specs::ServiceSpecs;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -87,7 +87,7 @@ impl Service {
     }
 
     /// Returns the services that this service calls.
-    pub const fn peers(self) -> &'static [Self] {
+    pub(crate) const fn peers(self) -> &'static [Self] {
         match self {
             Self::Sandbox | Self::Location | Self::Trip | Self::Pricing | Self::Identity => &[],
             Self::Notification => &[Self::Identity, Self::Payment, Self::Trip, Self::Location],

@@ -63,7 +63,7 @@ impl Stop {
         self.graceful.cancel();
     }
 
-    pub fn request_immediate_stop(&self) {
+    pub(crate) fn request_immediate_stop(&self) {
         self.graceful.cancel();
         self.immediate.cancel();
     }

@@ -14,7 +14,6 @@ use hexcab_chassis::Tasks;
 use hexcab_verify::database_url;
 
 use self::{
-    cassandra::Cassandra,
     database::Database,
     kafka::{Kafka, Topics},
 };
@@ -116,15 +115,13 @@ pub(crate) fn store_processes(
     terminal::step(format_args!("starting {}", names.join(" and ")));
     let has_password = options.stores == Stores::Kafka;
     let node = kafka::local::Node {
-        ports: kafka::local::Ports {
-            clients: ports.kafka,
-            controller: ports.kafka_controller,
-        },
+        client_port: ports.kafka,
+        controller_port: ports.kafka_controller,
         password: has_password.then(|| folder.kafka_password()).transpose()?,
         durability: options.durability,
     };
     Ok(StoreProcesses {
-        kafka: kafka.node(&folder.path().join(kafka::NAME), &node, &log)?,
+        kafka: kafka.child(&folder.path().join(kafka::NAME), &node, &log)?,
         kafka_password: node.password,
         topics: Topics::CreatedByLauncher,
         cassandra: cassandra
@@ -138,32 +135,28 @@ pub(crate) struct RunningStores {
     pub(crate) database: Arc<Database>,
     pub(crate) kafka: Kafka,
     /// Only in the local stack.
-    pub(crate) cassandra: Option<Cassandra>,
+    pub(crate) cassandra: Option<Member>,
 }
 
 impl RunningStores {
     pub(crate) fn start(
         database: Arc<Database>,
         processes: StoreProcesses,
-        folder: &Folder,
         ports: &PortPlan,
         tasks: &Tasks,
     ) -> Self {
-        let log = folder.log(kafka::NAME);
         Self {
             database,
             kafka: Kafka::start(
                 processes.kafka,
                 processes.topics,
                 listen(ports.kafka),
-                log,
+                processes.kafka_password,
                 tasks,
-            )
-            .with_password(processes.kafka_password),
-            cassandra: processes.cassandra.map(|child| {
-                let log = folder.log(cassandra::NAME);
-                Cassandra::start(child, listen(ports.cassandra), log, tasks)
-            }),
+            ),
+            cassandra: processes
+                .cassandra
+                .map(|child| cassandra::start(child, ports.cassandra, tasks)),
         }
     }
 
@@ -175,19 +168,9 @@ impl RunningStores {
                 probe: Probe::Postgres(database_url(self.database.url(), "postgres")),
                 log: self.database.log(),
             },
-            Member {
-                name: kafka::NAME,
-                process: self.kafka.child(),
-                probe: self.kafka.probe(),
-                log: self.kafka.log(),
-            },
+            Member::supervised(kafka::NAME, self.kafka.child(), self.kafka.probe()),
         ];
-        members.extend(self.cassandra.as_ref().map(|cassandra| Member {
-            name: cassandra::NAME,
-            process: cassandra.child(),
-            probe: cassandra.probe(),
-            log: cassandra.log(),
-        }));
+        members.extend(self.cassandra.clone());
         members
     }
 

@@ -1,6 +1,5 @@
-//! Checks that compare databases: the money of trips ([`money`]), and outboxes with inboxes. The
-//! databases are read one after another, so changes in between can look like violations until the
-//! checks run again.
+//! Compares outboxes with inboxes. The databases are read one after another, so changes in between
+//! can look like violations until the checks run again.
 //!
 //! Only trip, payment, pricing and notification have inboxes. Dispatch and the gateway also consume
 //! events but store nothing, so there is nothing to compare.
@@ -14,17 +13,9 @@ use hexcab_types::Timestamp;
 use sqlx::{AssertSqlSafe, PgConnection};
 use uuid::Uuid;
 
-use super::{CheckResult, Databases, Finding, money};
+use super::{CheckResult, Databases, Finding};
 
-/// Runs all checks that compare databases. Events that were written after `by` (real time) may
-/// still be on their way.
-pub async fn run(databases: &mut Databases, by: Timestamp) -> anyhow::Result<Vec<CheckResult>> {
-    let mut results = money::run(databases).await?;
-    results.extend(events(databases, by).await?);
-    Ok(results.into_iter().map(CheckResult::shortened).collect())
-}
-
-/// The checks of [`run`] that compare outboxes with inboxes.
+/// Events that were written after `by` (real time) may still be on their way.
 pub(crate) async fn events(
     databases: &mut Databases,
     by: Timestamp,
@@ -254,7 +245,7 @@ impl FlowEvents {
 
 /// Selects the oldest event id that the outbox still stores. Older events were deleted, but may
 /// still be in inboxes.
-pub const KEPT_FROM: &str = "SELECT kept_from FROM bus_tables WHERE name = 'outbox'";
+pub(crate) const KEPT_FROM: &str = "SELECT kept_from FROM bus_tables WHERE name = 'outbox'";
 
 /// Selects an id that is not above that of any event in the outbox, or above [`KEPT_FROM`].
 pub(crate) const OLDEST: &str =

@@ -10,7 +10,7 @@ use sqlx::PgConnection;
 
 use super::{CheckResult, SqlCheck};
 
-/// Runs the checks on the database `payment`, unless its version records no limits.
+/// Runs the checks on the database `payment`, unless its tables record no limits.
 pub async fn run(payment: &mut PgConnection) -> anyhow::Result<Vec<CheckResult>> {
     let has_limits: bool = sqlx::query_scalar(
         "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass('credit_reservations') AND attname = 'approved_at')",

@@ -7,7 +7,7 @@
 //! - [`receipts`]: checks the numbers of receipts.
 //! - [`invoices`]: compares the rides on account with their invoices and the ledger.
 //! - [`credit`]: compares the rides on account with credit limits and vouchers.
-//! - [`across`]: compares databases with each other, such as outboxes with inboxes.
+//! - [`across`]: compares outboxes with inboxes.
 //! - [`messages`]: compares the messages to riders and drivers with the events of their trips.
 //! - [`trace_index`] stores the received spans; [`rides`] checks that each ride is one connected
 //!   trace.
@@ -40,14 +40,12 @@ pub mod trace_index;
 
 use anyhow::Context as _;
 use serde::Serialize;
-use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Row as _, postgres::PgConnectOptions};
+use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Row as _};
 
-pub use self::round::{
-    run_checks, run_checks_at_rest, run_checks_until_settled, run_checks_with_progress,
-};
+pub use self::round::{run_checks, run_checks_at_rest};
 
 /// The largest number of violations that a check lists.
-pub const MAX_FINDINGS: usize = 20;
+pub(crate) const MAX_FINDINGS: usize = 20;
 /// How many differences between two databases a check remembers for its next round.
 const MAX_TRACKED: usize = 10_000;
 
@@ -135,7 +133,8 @@ async fn open_if_used(url: &str, table: &str) -> anyhow::Result<Option<PgConnect
     Ok(has_table(&mut database, table).await?.then_some(database))
 }
 
-async fn has_table(database: &mut PgConnection, table: &str) -> anyhow::Result<bool> {
+/// Whether a migration has created this table. Backups and new cities lack some.
+pub async fn has_table(database: &mut PgConnection, table: &str) -> anyhow::Result<bool> {
     sqlx::query_scalar("SELECT to_regclass($1) IS NOT NULL")
         .bind(table)
         .fetch_one(database)
@@ -148,9 +147,7 @@ async fn has_table(database: &mut PgConnection, table: &str) -> anyhow::Result<b
 /// # Errors
 /// Fails when the database cannot be reached.
 pub async fn open(url: &str) -> anyhow::Result<PgConnection> {
-    let options: PgConnectOptions = hexcab_pg::verified_url(url)
-        .parse()
-        .context("cannot parse the database URL")?;
+    let options = hexcab_pg::connect_options(url)?;
     let name = options.get_database().unwrap_or_default().to_owned();
     let options = options.options([
         ("default_transaction_read_only", "on"),
@@ -230,7 +227,7 @@ impl CheckResult {
 }
 
 #[derive(Debug)]
-pub struct SqlCheck {
+pub(crate) struct SqlCheck {
     /// See [`CheckResult::name`].
     pub name: &'static str,
     /// See [`CheckResult::rule`].

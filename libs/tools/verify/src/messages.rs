@@ -64,7 +64,7 @@ struct ExpectedMessage {
     message: Message,
     /// See [`catch_up`].
     may_be_late: bool,
-    /// Only releases up to 0.1.5 send it.
+    /// Stored logs have it or not: the refusal of an amount below the minimum charge.
     is_optional: bool,
     /// For a message about a payment, the event of the trip that it follows.
     trip_event: Option<Uuid>,

@@ -13,7 +13,6 @@ use uuid::Uuid;
 use crate::{Databases, MAX_FINDINGS};
 
 #[derive(Debug, Clone, Serialize, FromRow)]
-#[non_exhaustive]
 pub struct BrokenPromise {
     /// Such as `CAR_NOT_ASKED`.
     pub kind: String,
@@ -60,7 +59,7 @@ impl fmt::Display for BrokenPromise {
     }
 }
 
-/// All that are stored, the newest first. A database of release 0.1.5 or earlier has none.
+/// All that are stored, the newest first.
 pub async fn read(databases: &mut Databases) -> anyhow::Result<Vec<BrokenPromise>> {
     let Some(database) = &mut databases.notification else {
         return Ok(Vec::new());

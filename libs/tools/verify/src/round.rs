@@ -18,7 +18,7 @@ const SLOW_ROUND: Duration = Duration::from_secs(30);
 
 /// One or several checks that read the same rows.
 #[derive(Clone, Copy)]
-enum Step {
+pub(crate) enum Step {
     OfTrip(&'static SqlCheck),
     OfPayment(&'static SqlCheck),
     History,
@@ -31,16 +31,18 @@ enum Step {
     Messages,
 }
 
-/// See [`run_checks`].
 #[derive(Clone, Copy)]
-struct Times {
-    now: Timestamp,
-    slack_s: f64,
-    by: Timestamp,
+pub(crate) struct Times {
+    /// The time of the city's clock.
+    pub now: Timestamp,
+    /// A deadline may have passed for this many city seconds.
+    pub slack_s: f64,
+    /// Events that were written after this time (real time) may still be on their way.
+    pub by: Timestamp,
 }
 
 impl Step {
-    fn all() -> Vec<Self> {
+    pub(crate) fn all() -> Vec<Self> {
         let mut steps: Vec<Self> = rows::TRIP.iter().map(Self::OfTrip).collect();
         steps.extend([Self::History, Self::Deadlines]);
         steps.extend(rows::MONEY.iter().map(Self::OfPayment));
@@ -79,18 +81,14 @@ impl Step {
     }
 }
 
-/// Runs every check once. `now` is the time of the city's clock. A deadline may have passed for up
-/// to `slack_s` city seconds. Events that were written after `by` (real time) may still be on their
-/// way to other services.
-pub async fn run_checks(
+pub(crate) async fn run_once(
     databases: &mut Databases,
-    now: Timestamp,
-    slack_s: f64,
-    by: Timestamp,
+    steps: Vec<Step>,
+    at: Times,
 ) -> anyhow::Result<Vec<CheckResult>> {
     let mut results = Vec::new();
-    for step in Step::all() {
-        results.push(step.run(databases, Times { now, slack_s, by }).await?);
+    for step in steps {
+        results.push(step.run(databases, at).await?);
     }
     Ok(sorted(results))
 }
@@ -103,27 +101,17 @@ pub async fn run_checks_at_rest(databases: &mut Databases) -> anyhow::Result<Vec
         slack_s: 0.0,
         by: Timestamp::UNIX_EPOCH,
     };
-    let mut results = Vec::new();
-    for step in Step::all().into_iter().filter(|step| step.holds_at_rest()) {
-        results.push(step.run(databases, never).await?);
-    }
-    Ok(sorted(results))
+    let mut steps = Step::all();
+    steps.retain(|step| step.holds_at_rest());
+    run_once(databases, steps, never).await
 }
 
 /// Repeats the checks until none finds a violation or until `settle` has passed after the first
 /// round, because events between services may still be on their way. A busy city always has
 /// payments in progress, so if the last round has new findings, they get `settle` to disappear.
-pub async fn run_checks_until_settled(
-    databases: &mut Databases,
-    clock: &Clock,
-    settle: Duration,
-) -> anyhow::Result<Vec<CheckResult>> {
-    run_checks_with_progress(databases, clock, settle, |_, _| {}).await
-}
-
-/// Like [`run_checks_until_settled`]. During the first round, `progress` gets the number of finished
-/// steps and that of all steps.
-pub async fn run_checks_with_progress(
+///
+/// During the first round, `progress` gets the number of finished steps and that of all steps.
+pub async fn run_checks(
     databases: &mut Databases,
     clock: &Clock,
     settle: Duration,

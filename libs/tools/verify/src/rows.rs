@@ -21,7 +21,7 @@ macro_rules! trip_transitions {
 pub(crate) use trip_transitions;
 
 /// Checks of the database `trip`.
-pub const TRIP: &[SqlCheck] = &[
+pub(crate) const TRIP: &[SqlCheck] = &[
     SqlCheck {
         name: "I1 driver",
         rule: "a driver has at most one active trip or open offer",
@@ -136,7 +136,7 @@ pub const TRIP: &[SqlCheck] = &[
 ];
 
 /// Checks of the database `payment`.
-pub const MONEY: &[SqlCheck] = &[
+pub(crate) const MONEY: &[SqlCheck] = &[
     SqlCheck {
         name: "ledger sum",
         rule: "the posted and the pending entries of each currency sum to zero",

@@ -238,7 +238,14 @@ async fn process(connection: &mut PgConnection, consumer: &str, id: &str, kind: 
 async fn failed(city: &mut City) -> Vec<&'static str> {
     let now = "2008-05-31T00:01:00Z".parse().unwrap();
     let by = Clock::system().now();
-    let results = run_checks(&mut city.databases, now, 5.0, by).await.unwrap();
+    let at = round::Times {
+        now,
+        slack_s: 5.0,
+        by,
+    };
+    let results = round::run_once(&mut city.databases, round::Step::all(), at)
+        .await
+        .unwrap();
     results
         .iter()
         .filter(|one| one.violations > 0 && one.name != "I2 readable")
@@ -482,7 +489,7 @@ async fn a_busy_city_has_only_its_lasting_violations() {
         UNION ALL SELECT gen_random_uuid()::text, 'succeeded', 'usd', 5, 5, NULL FROM generate_series(1, 30)";
     async fn reported(city: &mut City, settle_s: u64) -> Vec<(&'static str, String)> {
         let settle = std::time::Duration::from_secs(settle_s);
-        let results = run_checks_until_settled(&mut city.databases, &Clock::system(), settle).await;
+        let results = run_checks(&mut city.databases, &Clock::system(), settle, |_, _| {}).await;
         results
             .unwrap()
             .into_iter()

@@ -8,23 +8,19 @@
 //! The backup can be of any release, and is not migrated yet. So each statement names the table that
 //! it needs, and reads later columns through `to_jsonb`.
 
-pub mod former;
+pub(crate) mod former;
 pub mod paused;
 
 use std::path::Path;
 
 use anyhow::Context as _;
+use hexcab_verify::has_table;
 use sqlx::Connection as _;
 
-use super::{
-    files,
-    manifest::Manifest,
-    open_trips,
-    server::{Server, has_table},
-};
+use super::{files, manifest::Manifest, open_trips, server::Server};
 
 /// The checklist in the directory of a restored city.
-pub const CHECKLIST_FILE: &str = "after-restore.txt";
+pub(crate) const CHECKLIST_FILE: &str = "after-restore.txt";
 /// `hexcab paused` lists all of them.
 const LISTED_OF_A_KIND_MAX: usize = 20;
 
@@ -55,7 +51,11 @@ These are lost if they are newer than the backup:
 ///
 /// # Errors
 /// Fails when the database refuses a change.
-pub async fn lock(server: &Server, database: &str, manifest: &Manifest) -> anyhow::Result<()> {
+pub(crate) async fn lock(
+    server: &Server,
+    database: &str,
+    manifest: &Manifest,
+) -> anyhow::Result<()> {
     // A cell with a name has no sessions, and repeats identity's events about their devices.
     let has_sessions = manifest.databases.iter().any(|name| name == "identity");
     let mut connection = server.connect(database).await?;
@@ -77,7 +77,7 @@ pub async fn lock(server: &Server, database: &str, manifest: &Manifest) -> anyho
 ///
 /// # Errors
 /// Fails when a database does not answer.
-pub async fn checklist(server: &Server) -> anyhow::Result<String> {
+pub(crate) async fn checklist(server: &Server) -> anyhow::Result<String> {
     let paused = paused::list(server).await?;
     let trips = open_trips::list(server).await?;
     if paused.is_empty() {
@@ -93,7 +93,7 @@ pub async fn checklist(server: &Server) -> anyhow::Result<String> {
 
 /// # Errors
 /// Fails when the file cannot be written.
-pub fn write_checklist(folder: &Path, checklist: &str) -> anyhow::Result<()> {
+pub(crate) fn write_checklist(folder: &Path, checklist: &str) -> anyhow::Result<()> {
     let file = folder.join(CHECKLIST_FILE);
     std::fs::write(&file, format!("{checklist}\n"))
         .with_context(|| format!("cannot write {}", file.display()))?;

@@ -6,14 +6,10 @@ use anyhow::Context as _;
 use hexcab_chassis::Clock;
 use hexcab_stack::{outboxes, terminal};
 use hexcab_types::Timestamp;
+use hexcab_verify::has_table;
 use sqlx::Connection as _;
 
-use super::{
-    access,
-    manifest::Manifest,
-    open_trips,
-    server::{Server, has_table},
-};
+use super::{access, manifest::Manifest, open_trips, server::Server};
 
 /// Continues the numbers of messages after `$1`, which is higher than any number that a phone has.
 /// Accounts without messages get a log, too: theirs can have begun after the backup.
@@ -28,7 +24,7 @@ const ACCOUNTS: &str = "SELECT lower(role) || 's/' || account_id FROM accounts";
 ///
 /// # Errors
 /// Fails when a database refuses a change.
-pub async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()> {
+pub(crate) async fn prepare(server: &Server, manifest: &Manifest) -> anyhow::Result<()> {
     let now = Clock::system().now();
     let has = |name: &str| manifest.databases.iter().any(|database| database == name);
     for database in &manifest.databases {

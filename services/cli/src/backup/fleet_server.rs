@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use hexcab_chassis::Clock;
-use hexcab_stack::{folder, options_file::OptionsFile, stop::Stop, terminal};
+use hexcab_stack::{fleet::options_file::OptionsFile, folder, stop::Stop, terminal};
 use hexcab_types::Timestamp;
 
 use super::{access::former, files, manifest::Manifest, restore::CITY, stopped};

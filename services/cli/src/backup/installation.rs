@@ -1,9 +1,10 @@
 //! Tells apart the installations whose backups are in the same folder.
 
 use hexcab_types::Timestamp;
+use hexcab_verify::has_table;
 use serde::{Deserialize, Serialize};
 
-use super::server::{Server, has_table};
+use super::server::Server;
 
 /// When the tables of a database were created.
 const CREATED: &str = "SELECT min(installed_on) FROM _sqlx_migrations";

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::{files, installation::Installation};
 use crate::version;
 
-pub const FILE: &str = "manifest.json";
+pub(crate) const FILE: &str = "manifest.json";
 /// The format that this version writes, and the newest one that it reads.
 const FORMAT: u32 = 1;
 /// The name of a backup is its time.
@@ -81,18 +81,18 @@ impl Manifest {
         }
     }
 
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.files.values().map(|file| file.bytes).sum()
     }
 
     /// When the installation was created that this is a backup of, if the backup says it.
-    pub fn installation_created_at(&self) -> Option<Timestamp> {
+    pub(crate) fn installation_created_at(&self) -> Option<Timestamp> {
         let installation = self.installation.as_ref();
         installation.map(|installation| installation.created_at)
     }
 
     /// The ids of the cities, such as `sf`. Empty if the backup does not say them.
-    pub fn cities(&self) -> String {
+    pub(crate) fn cities(&self) -> String {
         let installation = self.installation.as_ref();
         installation.map_or_else(String::new, |installation| installation.cities.join(", "))
     }
@@ -158,7 +158,7 @@ pub fn name(time: Timestamp) -> String {
 }
 
 /// The time in the name of a backup, in whole seconds. Other names have none.
-pub fn time_of(name: &str) -> Option<Timestamp> {
+pub(crate) fn time_of(name: &str) -> Option<Timestamp> {
     let time = NaiveDateTime::parse_from_str(name, NAME).ok()?;
     Some(time.and_utc())
 }

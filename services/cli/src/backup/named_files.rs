@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use hexcab_stack::options_file::OptionsFile;
+use hexcab_stack::fleet::options_file::OptionsFile;
 
 use super::files;
 

@@ -2,15 +2,16 @@
 //! doubt at its next start, and the owner gets their list.
 
 use anyhow::Context as _;
+use hexcab_verify::has_table;
 use sqlx::{Connection as _, PgConnection};
 
-use super::server::{Server, has_table};
+use super::server::Server;
 
 /// The backup can be older than the migration with this table.
 const MARK: &str = "CREATE TABLE IF NOT EXISTS restored_trips (trip uuid PRIMARY KEY);
     INSERT INTO restored_trips SELECT id FROM ONLY trips WHERE state NOT IN ('COMPLETED', 'CANCELLED', 'EXPIRED')
     ON CONFLICT DO NOTHING";
-/// The first release has no column `pickup_time`.
+/// A backup can lack the column `pickup_time`.
 const LIST: &str = "SELECT format(E'  trip %s in %s, %s, pickup at %s UTC\n', id, city, state, to_char(pickup AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI'))
     FROM restored_trips JOIN ONLY trips t ON id = trip, coalesce((to_jsonb(t) ->> 'pickup_time')::timestamptz, created_at) AS pickup
     ORDER BY pickup, id";

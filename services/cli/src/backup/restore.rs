@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, ensure};
 use hexcab_pg::embedded::{Options, Postgres};
 use hexcab_stack::{
+    fleet::options_file::{OPTIONS_FILE, OptionsFile},
     folder::CHANGED_RULES,
-    options_file::{OPTIONS_FILE, OptionsFile},
     services::Service,
     stop::Stop,
     terminal,
@@ -24,12 +24,11 @@ const HAS_TABLES: &str = "SELECT EXISTS (SELECT FROM pg_class c JOIN pg_namespac
 const FUTURE_RIGHTS: &str = " DEFAULT ACL ";
 
 /// The folder of the city in a folder of `hexcab up`, and in a backup.
-pub const CITY: &str = "city";
+pub(crate) const CITY: &str = "city";
 /// The folder of the keys, in both.
 const KEYS: &str = "keys";
 
-/// Creates the folder of a city that `hexcab up` can start. Returns the folder with the city's
-/// rules, if the backup has one.
+/// Creates the folder of a city that `hexcab up` can start.
 ///
 /// # Errors
 /// Fails when the folder is not empty, or when the backup cannot be restored.
@@ -38,7 +37,7 @@ pub async fn into_folder(
     manifest: &Manifest,
     folder: &Path,
     stop: &Stop,
-) -> anyhow::Result<Option<PathBuf>> {
+) -> anyhow::Result<()> {
     files::create_empty(folder)?;
     let folder = folder.canonicalize()?;
     // Postgres may run as another user, who must be able to enter this folder.
@@ -64,8 +63,7 @@ pub async fn into_folder(
         files::copy(&backup.join(CITY), rules)?;
     }
     restore_options(backup, manifest, &folder, rules.as_deref())?;
-    files::sync(&folder)?;
-    Ok(rules)
+    files::sync(&folder)
 }
 
 /// Lets the folder remember the options of the city, and the new place of its rules. A backup
@@ -268,7 +266,7 @@ async fn change(admin: &mut PgConnection, sql: String) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// Fails when the backup has no keys, or when the folder is not empty.
-pub fn check_keys(backup: &Path, folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn check_keys(backup: &Path, folder: &Path) -> anyhow::Result<()> {
     ensure!(
         backup.join(KEYS).is_dir(),
         "{} has no keys",
@@ -281,7 +279,7 @@ pub fn check_keys(backup: &Path, folder: &Path) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// Fails when the backup has no keys, or when the folder is not empty.
-pub fn copy_keys(backup: &Path, folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn copy_keys(backup: &Path, folder: &Path) -> anyhow::Result<()> {
     check_keys(backup, folder)?;
     files::copy_into(&backup.join(KEYS), folder)
 }

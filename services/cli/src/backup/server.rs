@@ -39,10 +39,7 @@ impl Server {
     /// # Errors
     /// Fails when the URL is invalid or the server does not answer.
     pub async fn open(url: &str) -> anyhow::Result<Self> {
-        let url: Url = hexcab_pg::verified_url(url).parse().context(
-            "the URL of the server is invalid; write postgres://user:password@host:port, and in the password \
-             write / ? # @ % as %2F %3F %23 %40 %25",
-        )?;
+        let url = hexcab_pg::verified_url(url)?;
         let mut server = Self {
             url,
             major: 0,
@@ -150,7 +147,7 @@ impl Server {
     ///
     /// # Errors
     /// Fails with the program's message when it fails.
-    pub async fn describe_dump(&self, arguments: &[String]) -> anyhow::Result<String> {
+    pub(crate) async fn describe_dump(&self, arguments: &[String]) -> anyhow::Result<String> {
         let mut command = Command::new(find_program("pg_restore", self.major)?);
         command.args(arguments);
         let printed = output(command).await?.stdout;
@@ -161,20 +158,12 @@ impl Server {
     ///
     /// # Errors
     /// Fails when a part of the dump cannot be read.
-    pub async fn check_dump(&self, dump: &str) -> anyhow::Result<()> {
+    pub(crate) async fn check_dump(&self, dump: &str) -> anyhow::Result<()> {
         let mut command = Command::new(find_program("pg_restore", self.major)?);
         command.args(["--file=/dev/null", dump]);
         output(command).await?;
         Ok(())
     }
-}
-
-pub async fn has_table(connection: &mut PgConnection, name: &str) -> anyhow::Result<bool> {
-    sqlx::query_scalar("SELECT to_regclass($1) IS NOT NULL")
-        .bind(name)
-        .fetch_one(connection)
-        .await
-        .with_context(|| format!("cannot look for the table {name}"))
 }
 
 async fn output(mut command: Command) -> anyhow::Result<Output> {

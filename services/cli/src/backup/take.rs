@@ -11,11 +11,12 @@ use chrono::TimeDelta;
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_cities::BUILT_IN;
 use hexcab_stack::{
+    fleet::options_file::OPTIONS_FILE,
     folder::{CHANGED_RULES, CityFile},
-    options_file::OPTIONS_FILE,
     terminal,
 };
 use hexcab_types::Timestamp;
+use hexcab_verify::has_table;
 use sqlx::Connection as _;
 
 use super::{
@@ -25,7 +26,7 @@ use super::{
     integrity::{self, Depth},
     manifest::{self, CityStart, FILE, Manifest},
     named_files, retention,
-    server::{Server, has_table},
+    server::Server,
     snapshot::Snapshots,
     work_folder::WorkFolder,
 };
@@ -44,7 +45,7 @@ const NAME_LATER_MAX: TimeDelta = TimeDelta::minutes(1);
 const ROLES: &str =
     "SELECT rolname::text FROM pg_roles WHERE rolname LIKE 'hexcab\\_%' ORDER BY rolname";
 
-/// The services can be of an earlier release.
+/// The backup before an upgrade is made before the migration with this column.
 const HAS_DAMAGED_BACKUPS: &str = "SELECT EXISTS (SELECT FROM pg_attribute
     WHERE attrelid = to_regclass('backups') AND attname = 'damaged_backups')";
 
@@ -304,7 +305,7 @@ pub(crate) async fn record_damaged(
 ///
 /// # Errors
 /// Fails when a backup cannot be deleted.
-pub fn delete_expired(
+pub(crate) fn delete_expired(
     folder: &Path,
     newest: &Manifest,
     keep_days: u32,
@@ -356,7 +357,7 @@ pub(crate) fn delete_covered(folder: &Path, archive: &Verified) -> anyhow::Resul
 
 /// The space that the next backup in this folder will need: that of the newest one. It is 0 while
 /// one is being written, which is taking that space.
-pub fn next_backup_bytes(folder: &Path) -> u64 {
+pub(crate) fn next_backup_bytes(folder: &Path) -> u64 {
     let mut entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
     if entries.any(|entry| is_unfinished(&entry)) {
         return 0;

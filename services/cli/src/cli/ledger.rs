@@ -48,7 +48,6 @@ pub enum LedgerCommand {
 
 /// Arguments of `hexcab ledger post`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
 pub struct PostArguments {
     /// debt_payment, commission_payment, settlement, processor_fee, write_off, payout_return or
     /// adjustment

@@ -2,22 +2,19 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use clap::{ArgGroup, Parser, value_parser};
+use clap::{ArgGroup, Args, value_parser};
 use hexcab_stack::{
     Stores,
     settings::{ServiceSetting, duration},
 };
 
-use super::PromiseArguments;
-
-/// Play stories of riders, drivers and faults in a city; exits with 1 if an expectation fails
-#[derive(Debug, Parser)]
+/// Arguments of `hexcab scenario`.
+#[derive(Debug, Args)]
 #[command(
-    name = "scenario",
     group = ArgGroup::new("existing").conflicts_with_all(["city", "speed", "stores", "settings", "share_city"]),
     after_help = "By default, each story gets a new city. docs/integrate/stories.md has the format and all steps."
 )]
-pub(crate) struct ScenarioArguments {
+pub struct ScenarioArguments {
     /// Stories in TOML, or directories with them
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
@@ -36,8 +33,9 @@ pub(crate) struct ScenarioArguments {
     /// Print a link to the live map, and play slowly enough to follow it
     #[arg(long)]
     pub watch: bool,
-    #[command(flatten)]
-    pub promises: PromiseArguments,
+    /// Also exit with 1 if a promise was broken, such as an order that expired beside a free car
+    #[arg(long)]
+    pub fail_on_broken_promises: bool,
     /// Real time that the services get to respond, to restart and to settle a payment
     #[arg(long, value_name = "TIME", default_value = "90s", value_parser = duration)]
     pub patience: Duration,

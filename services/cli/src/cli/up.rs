@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use hexcab_evaluate::PolicyChoice;
 use hexcab_stack::{
-    Stores, public_url::PublicUrl, services::RequestedPorts, settings::ServiceSetting,
+    Stores, fleet::public_url::PublicUrl, services::RequestedPorts, settings::ServiceSetting,
 };
 
 use super::values::speed;

@@ -2,6 +2,5 @@
 
 pub mod codes;
 pub mod drivers;
-mod identity;
 pub mod operator;
 pub mod token;

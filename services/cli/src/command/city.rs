@@ -23,7 +23,7 @@ mod times;
 
 use std::{path::PathBuf, process::ExitCode};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use hexcab_cities::{City, city::CITY_FILE};
 use hexcab_stack::stop::Stop;
 
@@ -33,8 +33,12 @@ use crate::cli::{CityArguments, CityCommand};
 /// one in the first data folder with a `city.toml`, otherwise the first built-in city.
 ///
 /// # Errors
-/// Fails when the city cannot be read.
+/// Fails when a folder is missing, or the city cannot be read.
 pub fn city_for_data(named: Option<&str>, data: &[PathBuf]) -> anyhow::Result<City> {
+    if let Some(missing) = data.iter().find(|folder| !folder.is_dir()) {
+        let missing = missing.display();
+        bail!("--data {missing}: this directory does not exist");
+    }
     if let Some(named) = named {
         return City::load(named).with_context(|| format!("--city {named}"));
     }

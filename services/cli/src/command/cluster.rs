@@ -10,8 +10,8 @@ use anyhow::{Context as _, ensure};
 use hexcab_bus::BusConfig;
 use hexcab_chassis::Tasks;
 use hexcab_stack::{
+    folder::keys::{Keys, credentials},
     kafka::topics::{self, NewTopics},
-    keys::{Keys, credentials},
     sign_in::{self, Issuer},
     stop::Stop,
     terminal,

@@ -16,7 +16,7 @@ mod time_zone;
 use std::process::ExitCode;
 
 use anyhow::ensure;
-use hexcab_stack::{folder::CityFile, options_file::OptionsFile, rules};
+use hexcab_stack::{fleet::options_file::OptionsFile, folder::CityFile, rules};
 
 use crate::{
     cli::DoctorArguments,

@@ -13,7 +13,7 @@ use hexcab_stack::{
     sign_in::{Role, SignIn, request_token},
 };
 
-use crate::cli::RunningCity;
+use crate::{cli::RunningCity, command::connection};
 
 /// Prints the address of every service, the token for internal services, and a new rider, driver
 /// and operator with their tokens.
@@ -38,9 +38,8 @@ pub async fn run(city: RunningCity) -> anyhow::Result<ExitCode> {
         }
         println!("{}_GRPC={}", name.to_uppercase(), address(&service.grpc));
     }
-    let token = std::fs::read_to_string(&city.service_token_file)
-        .with_context(|| format!("cannot read {}", city.service_token_file.display()))?;
-    println!("SERVICE_TOKEN={}", token.trim());
+    let token = connection::read_token(&city.service_token_file)?;
+    println!("SERVICE_TOKEN={token}");
     for (role, name) in [
         (Role::Rider, "RIDER"),
         (Role::Driver, "DRIVER"),

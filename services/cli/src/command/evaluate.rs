@@ -14,7 +14,7 @@ use std::{
     time::Instant,
 };
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
 use chrono::TimeDelta;
 use hexcab_cities::{DispatchRules, RepositionRules};
 use hexcab_evaluate::{
@@ -26,6 +26,7 @@ use hexcab_stack::terminal;
 use crate::{
     cli::{DaySpan, EvaluateArguments},
     command::city::city_for_data,
+    report::write_json,
     table::aligned,
 };
 
@@ -43,12 +44,6 @@ pub fn run(arguments: &EvaluateArguments) -> anyhow::Result<ExitCode> {
     }
     if !arguments.experiment.from_log.is_empty() {
         return experiment::from_logs(&arguments.experiment, arguments.json.as_deref());
-    }
-    if let Some(missing) = arguments.data.iter().find(|folder| !folder.is_dir()) {
-        bail!(
-            "--data {}: this directory does not exist",
-            missing.display()
-        );
     }
     if arguments.background {
         // Without this, the evaluation only takes longer for others.
@@ -84,19 +79,17 @@ pub fn run(arguments: &EvaluateArguments) -> anyhow::Result<ExitCode> {
     }
     let mut progress = Progress::new();
     let started = Instant::now();
-    let (report, earned) =
-        evaluator.run_with_earnings(&parameters, &mut |text| progress.show(text))?;
+    let report = evaluator.run(&parameters, &mut |text| progress.show(text))?;
     let took_s = started.elapsed().as_secs_f64();
     progress.end();
     print(&report);
-    let labels = report
-        .lines
-        .iter()
-        .map(|line| format!("{:.0} %, {}", line.fleet * 100.0, line.policy));
-    println!(
-        "{}",
-        earnings::table(labels.zip(earned), evaluator.city.currency)
-    );
+    let earned = report.lines.iter().map(|line| {
+        (
+            format!("{:.0} %, {}", line.fleet * 100.0, line.policy),
+            line.earnings,
+        )
+    });
+    println!("{}", earnings::table(earned, evaluator.city.currency));
     let rides: u64 = report.lines.iter().map(|line| line.figures.requests).sum();
     println!(
         "simulated {rides} rides in {took_s:.1} s: {:.0} per second on {} threads, including the forecasts",
@@ -104,9 +97,7 @@ pub fn run(arguments: &EvaluateArguments) -> anyhow::Result<ExitCode> {
         parameters.threads
     );
     if let Some(file) = &arguments.json {
-        let text = serde_json::to_string_pretty(&report)?;
-        std::fs::write(file, text + "\n")
-            .with_context(|| format!("cannot write {}", file.display()))?;
+        write_json(file, &report)?;
     }
     if let Some(file) = &arguments.into {
         insert_into_page(file, &report)?;

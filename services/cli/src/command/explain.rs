@@ -11,9 +11,9 @@ use hexcab_proto::dispatch::v1::{
     DecisionMade, ExplainOfferRequest, dispatch_service_client::DispatchServiceClient,
     explain_offer_request::What,
 };
-use hexcab_stack::folder::CityFile;
+use hexcab_stack::{folder::CityFile, services::Service};
 
-use super::money::payment::channel_to;
+use super::connection;
 use crate::cli::ExplainArguments;
 
 /// Prints the explanation. The exit code is 1 when dispatch has no decision about the trip.
@@ -22,7 +22,8 @@ use crate::cli::ExplainArguments;
 /// Fails when no city is running, or dispatch does not answer.
 pub async fn run(arguments: ExplainArguments) -> anyhow::Result<ExitCode> {
     let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
-    let mut dispatch = DispatchServiceClient::new(channel_to(&city, "dispatch")?);
+    let mut dispatch =
+        DispatchServiceClient::new(connection::to_service(&city, Service::Dispatch)?);
     let request = ExplainOfferRequest {
         what: Some(What::Trip(format!("trips/{}", arguments.trip))),
     };

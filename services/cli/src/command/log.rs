@@ -13,7 +13,6 @@ use std::{
 
 use anyhow::{Context as _, bail};
 use hexcab_bus::topic;
-use hexcab_cities::City;
 use hexcab_evaluate::experiment::{LogLine, log::write};
 use hexcab_events::kafka::{Record, fold_all};
 use hexcab_stack::{folder::CityFile, terminal};
@@ -36,10 +35,7 @@ pub async fn run(arguments: LogArguments) -> anyhow::Result<ExitCode> {
     let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
     // The file contains the `--city` argument, which may be a folder, so the id is read from the
     // city's rules.
-    let id = City::load(&city.city)
-        .with_context(|| format!("cannot read the rules of {}", city.city))?
-        .id
-        .to_string();
+    let id = city.rules()?.id.to_string();
     let decisions = fold_all(
         &city.brokers_with_password(),
         vec![topic::DISPATCH.to_owned()],

@@ -12,12 +12,16 @@ use hexcab_cities::{BUILT_IN, Forecast};
 use hexcab_evaluate::PolicyChoice;
 use hexcab_pg::embedded::Durability;
 use hexcab_stack::{
-    DEFAULT_CITY, Options, Stack, Stores, fleet,
+    DEFAULT_CITY, Options, Stack, Stores,
+    fleet::{
+        self,
+        options_file::{OPTIONS_FILE, OptionsFile},
+        systemd,
+    },
     folder::remembered_options,
-    options_file::{OPTIONS_FILE, OptionsFile},
     rules::{self, StartRules},
     stop::Stop,
-    systemd, terminal,
+    terminal,
 };
 
 use super::accounts::operator;
@@ -35,16 +39,16 @@ use dead_letters::LetterFile;
 /// # Errors
 /// Fails when the city does not start.
 pub async fn run(command: UpCommand, stop: Stop) -> anyhow::Result<ExitCode> {
-    let options = options_of_up(&command)?;
+    let mut options = options_of_up(&command)?;
     let is_fleet = options.public_url.is_some();
     let is_kept = options.dir.is_some();
     let archiver = archiver(&options)?;
-    let mut settings = match &options.dir {
-        Some(dir) => postgres_settings::read(dir, is_fleet)?,
-        None => Vec::new(),
-    };
-    settings.extend(archiver.iter().flat_map(Archiver::postgres_settings));
-    let stack = Stack::start_with_postgres_settings(options, settings, &stop).await?;
+    if let Some(dir) = &options.dir {
+        options.postgres_settings = postgres_settings::read(dir, is_fleet)?;
+    }
+    let of_archive = archiver.iter().flat_map(Archiver::postgres_settings);
+    options.postgres_settings.extend(of_archive);
+    let stack = Stack::start(options, &stop).await?;
     let letters = LetterFile::new(stack.dir(), &stack.file());
     letters.restore().await;
     print_first_link(&stack).await;
@@ -276,14 +280,13 @@ fn checked(
         policy: chosen.policy,
         settings: chosen.settings,
         public_url: chosen.public_url,
-        remembered: None,
         durability: if arguments.no_fsync {
             Durability::Test
         } else {
             Durability::Durable
         },
         faults: arguments.faults,
-        keeps_pace: false,
+        ..Options::default()
     })
 }
 

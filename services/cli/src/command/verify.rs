@@ -7,23 +7,16 @@ use hexcab_stack::{folder::CityFile, terminal};
 use hexcab_verify::{
     CheckResult, Databases,
     promises::{self, BrokenPromise},
-    run_checks_with_progress, summary, violations,
+    run_checks, summary, violations,
 };
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::cli::{PromiseArguments, VerifyArguments};
+use crate::cli::VerifyArguments;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(20);
 
 pub async fn run(arguments: VerifyArguments) -> anyhow::Result<ExitCode> {
-    check(arguments, PromiseArguments::default()).await
-}
-
-pub(super) async fn check(
-    arguments: VerifyArguments,
-    strict: PromiseArguments,
-) -> anyhow::Result<ExitCode> {
     let (server, clock) = match &arguments.postgres {
         Some(server) => (server.clone(), arguments.clock),
         None => {
@@ -43,8 +36,7 @@ pub(super) async fn check(
         }
     };
     let clock = clock.clock();
-    let results =
-        run_checks_with_progress(&mut databases, &clock, arguments.settle, progress).await?;
+    let results = run_checks(&mut databases, &clock, arguments.settle, progress).await?;
     let broken = promises::read(&mut databases).await?;
     if arguments.json {
         println!("{:#}", to_json(&results, &broken));
@@ -54,7 +46,7 @@ pub(super) async fn check(
         promises::print(&broken);
         summary::print_violations(&results);
     }
-    let is_kept = broken.is_empty() || !strict.fail_on_broken_promises;
+    let is_kept = broken.is_empty() || !arguments.fail_on_broken_promises;
     Ok(super::exit_code(violations(&results) == 0 && is_kept))
 }
 

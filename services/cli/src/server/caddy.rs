@@ -55,7 +55,7 @@ pub struct Site {
     pub has_local_authority: bool,
     pub gateway_port: u16,
     pub webhook_port: u16,
-    /// The gateway's port for gRPC. Sites of earlier releases have none.
+    /// The gateway's port for gRPC. A site without one forwards no gRPC.
     pub grpc_port: Option<u16>,
 }
 
@@ -123,17 +123,17 @@ impl Site {
             && forwards_to(self.webhook_port)
     }
 
-    /// Whether the text has another port for gRPC, or is the unedited site of an earlier release.
+    /// Whether the text has another port for gRPC, or is an unedited site without gRPC.
     fn lacks_grpc(&self, layout: &Layout, text: &str) -> bool {
         let Some(port) = self.grpc_port else {
             return false;
         };
-        let earlier = Self {
+        let without_grpc = Self {
             grpc_port: None,
             ..self.clone()
         };
         let upstream = format!("{GRPC_UPSTREAM}:{port}");
-        text == earlier.text(layout)
+        text == without_grpc.text(layout)
             || (text.contains(GRPC_UPSTREAM)
                 && text.split_whitespace().all(|word| word != upstream))
     }
@@ -351,14 +351,14 @@ mod tests {
     }
 
     #[test]
-    fn the_site_of_an_earlier_release_gets_grpc_unless_it_was_edited() {
-        let earlier = Site {
+    fn a_site_without_grpc_gets_it_unless_it_was_edited() {
+        let without_grpc = Site {
             grpc_port: None,
             ..site("a.test")
         };
         for (wait, gets_grpc) in [("15s", true), ("20s", false)] {
             let (_root, layout) = machine_with("");
-            earlier.install(&layout, || Ok(())).unwrap();
+            without_grpc.install(&layout, || Ok(())).unwrap();
             fs::write(
                 layout.caddy_site(),
                 read(layout.caddy_site()).replace("15s", wait),

@@ -46,9 +46,7 @@ pub fn replace_file(path: &Path, text: &str) -> anyhow::Result<bool> {
 
 /// The path at which [`replace_file`] keeps the replaced text.
 pub fn old_copy(path: &Path) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(".old");
-    name.into()
+    path.with_added_extension("old")
 }
 
 /// Returns the text of a file, if it exists.

@@ -8,10 +8,9 @@ use std::{
 };
 
 use anyhow::{Context as _, bail};
-use chrono_tz::Tz;
 use hexcab_basemap::MapFile;
 use hexcab_cities::{
-    Area, City, Company,
+    Area, City, Company, Tz,
     city::CITY_FILE,
     current::RulesFile,
     folder::{OWN_PLACES_FILE, built_in_files, built_in_street_files},
@@ -105,6 +104,7 @@ impl Town {
                 shifts: None,
                 reading: Reading::default(),
                 area: extract.area,
+                region_km: 0,
                 id: extract.id,
                 name: extract.name,
                 time_zone: extract.time_zone,

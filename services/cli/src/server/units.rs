@@ -10,7 +10,7 @@ use std::{
 };
 
 use anyhow::Context as _;
-use chrono_tz::Tz;
+use hexcab_cities::Tz;
 
 use super::{BACKUP_SERVICE, BACKUP_TIMER, Layout, SERVICE, USER, files};
 
@@ -163,7 +163,7 @@ mod tests {
         let layout = Layout::under(root.path());
         for (path, mode, is_used) in [
             ("usr/bin/hexcab", 0o755, true),
-            ("opt/hexcab-0.1.0+7/bin/hexcab", 0o755, true),
+            ("opt/hexcab-1.2.3+7/bin/hexcab", 0o755, true),
             ("opt/private/hexcab", 0o700, false),
             ("opt/my taxi 100%/hexcab", 0o755, false),
             ("home/ana/.cargo/bin/hexcab", 0o755, false),
@@ -189,7 +189,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let layout = Layout::under(root.path());
         let program = Program("/usr/bin/hexcab".into());
-        let install = || install(&layout, &program, chrono_tz::Europe::Vienna).unwrap();
+        let install = || install(&layout, &program, Tz::named("Europe/Vienna")).unwrap();
         let read = |name: &str| fs::read_to_string(layout.unit(name)).unwrap();
         assert!(install());
         assert!(layout.is_set_up());

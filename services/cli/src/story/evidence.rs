@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, time::Duration};
 use anyhow::ensure;
 use hexcab_proto::convert::EnumText as _;
 use hexcab_stack::terminal;
-use hexcab_verify::{Databases, promises, run_checks_until_settled};
+use hexcab_verify::{Databases, promises, run_checks};
 use serde_json::Value;
 
 use super::{
@@ -93,10 +93,11 @@ pub async fn verify(
     arguments: &ScenarioArguments,
 ) -> anyhow::Result<()> {
     let mut databases = Databases::open(&target.file.postgres).await?;
-    let results = run_checks_until_settled(
+    let results = run_checks(
         &mut databases,
         &cast.stage.simulation.clock,
         arguments.patience,
+        |_, _| {},
     )
     .await?;
     let violations: String = results
@@ -124,7 +125,7 @@ pub async fn verify(
         }
     }
     ensure!(
-        broken == 0 || !arguments.promises.fail_on_broken_promises,
+        broken == 0 || !arguments.fail_on_broken_promises,
         "broken promises: {broken}"
     );
     terminal::result(format_args!("  {} invariants hold", results.len()));

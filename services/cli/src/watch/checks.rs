@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use hexcab_stack::{control::ServiceView, folder::CityFile, options_file::OptionsFile};
+use hexcab_stack::{control::ServiceView, fleet::options_file::OptionsFile, folder::CityFile};
 
 use crate::{
     command::doctor::{

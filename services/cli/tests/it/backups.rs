@@ -26,7 +26,7 @@ const BUSY_STEPS: u32 = 100;
 async fn start(home: &Path, ports: &mut Ports) -> Database {
     let port = ports.take(None).unwrap();
     let home = home.join("postgres");
-    Database::start(home, port, Durability::Test, &Stop::default())
+    Database::start(home, port, Durability::Test, Vec::new(), &Stop::default())
         .await
         .unwrap()
 }

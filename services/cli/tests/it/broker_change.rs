@@ -5,7 +5,9 @@ use std::path::Path;
 use hexcab_bus::{dlq, topic};
 use hexcab_chassis::Clock;
 use hexcab_events::kafka::{Record, Writer, read_all};
-use hexcab_stack::{child::terminate, folder::CityFile, kafka::local::Installed};
+use hexcab_stack::{
+    child::terminate, folder::CityFile, kafka::local::Installed, processes::Processes,
+};
 use hexcab_testkit::{TEST_TIMEOUT, eventually};
 use hexcab_verify::{Databases, across};
 use nix::{
@@ -15,6 +17,8 @@ use nix::{
 use tokio::process::Child;
 
 use crate::launcher::{HEXCAB, command, run, wait_until_started};
+
+const LETTER_FILE: &str = "dead-letters.json";
 
 async fn start(dir: &Path, stack: &str, kafka: &Installed) -> (Child, CityFile) {
     let line = format!("up --no-fsync --stack {stack}");
@@ -35,12 +39,21 @@ async fn unprocessed_events(city: &CityFile) -> usize {
     counts.unwrap().iter().map(|(_, count)| count).sum()
 }
 
-/// Takes a ride whose events reach the broker, but not notification, and cuts the power.
+fn send(pid: Option<u32>, signal: Signal) {
+    kill(Pid::from_raw(pid.unwrap().cast_signed()), signal).unwrap();
+}
+
+/// Takes a ride whose events reach the broker, but not notification. Then stops the city, and cuts
+/// the power as soon as it has saved its dead letters.
 async fn end_with_unprocessed_events(dir: &Path, mut launcher: Child, city: &CityFile) {
-    let notification = city.services["notification"].pid.unwrap();
-    kill(Pid::from_raw(notification.cast_signed()), Signal::SIGSTOP).unwrap();
+    send(city.services["notification"].pid, Signal::SIGSTOP);
     succeeds(dir, "ride").await;
+    // The stop would wake a paused process, which would then handle the events.
+    let processes = Processes::Launcher(city.control.clone());
+    processes.take_down("notification").await.unwrap();
     assert!(unprocessed_events(city).await > 0);
+    send(launcher.id(), Signal::SIGTERM);
+    eventually(async || dir.join(LETTER_FILE).exists().then_some(())).await;
     launcher.kill().await.unwrap();
 }
 
@@ -67,7 +80,7 @@ async fn write_dead_letter(city: &CityFile, reason: &str) {
 async fn until_dead_letters(dir: &Path, count: usize) {
     eventually(async || {
         let list = succeeds(dir, "events dlq list").await;
-        let is_restored = !dir.join("dead-letters.json").exists();
+        let is_restored = !dir.join(LETTER_FILE).exists();
         (is_restored && list.ends_with(&format!("\n{count} dead letters\n"))).then_some(())
     })
     .await;
@@ -83,7 +96,9 @@ async fn events_and_dead_letters_survive_the_move_to_kafka_and_back() {
     let dir = folder.path();
 
     let (launcher, city) = start(dir, "embedded", &kafka).await;
+    write_dead_letter(&city, "on the built-in broker").await;
     end_with_unprocessed_events(dir, launcher, &city).await;
+
     let (launcher, city) = start(dir, "kafka", &kafka).await;
     until_all_are_processed(&city).await;
     let trips = || vec![topic::TRIP.to_owned()];
@@ -94,20 +109,13 @@ async fn events_and_dead_letters_survive_the_move_to_kafka_and_back() {
             .is_empty()
     );
     assert!(read_all(&city.brokers, trips()).await.is_err());
+    until_dead_letters(dir, 1).await;
+    write_dead_letter(&city, "on Kafka").await;
     end_with_unprocessed_events(dir, launcher, &city).await;
 
     let (mut launcher, city) = start(dir, "embedded", &kafka).await;
     until_all_are_processed(&city).await;
     assert!(!dir.join("kafka").exists());
-    write_dead_letter(&city, "on the built-in broker").await;
-    terminate(&mut launcher, TEST_TIMEOUT).await;
-
-    let (mut launcher, city) = start(dir, "kafka", &kafka).await;
-    until_dead_letters(dir, 1).await;
-    write_dead_letter(&city, "on Kafka").await;
-    terminate(&mut launcher, TEST_TIMEOUT).await;
-
-    let (mut launcher, _) = start(dir, "embedded", &kafka).await;
     until_dead_letters(dir, 2).await;
     succeeds(dir, "verify").await;
     terminate(&mut launcher, TEST_TIMEOUT).await;

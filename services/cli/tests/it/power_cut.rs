@@ -6,7 +6,7 @@ use std::{
     process::Output,
 };
 
-use hexcab_stack::{kafka::local::Installed, options_file::OptionsFile, services::url};
+use hexcab_stack::{fleet::options_file::OptionsFile, kafka::local::Installed, services::url};
 
 use crate::launcher::{HEXCAB, command, run, wait_until_started};
 

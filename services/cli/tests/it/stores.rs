@@ -60,14 +60,14 @@ impl StoresUnderTest {
         let home = dir.path().join("postgres");
         let port = ports.take(None).unwrap();
         let stop = Stop::default();
-        let database = Database::start(home, port, Durability::Test, &stop)
+        let database = Database::start(home, port, Durability::Test, Vec::new(), &stop)
             .await
             .unwrap();
         let log = dir.path().join("kafka.log");
         let (child, topics, port) = kafka(dir.path(), &mut ports, database.url(), &log);
         let supervisors = Tasks::new();
         let address = format!("127.0.0.1:{port}");
-        let kafka = Kafka::start(child, topics, address.clone(), log, &supervisors);
+        let kafka = Kafka::start(child, topics, address.clone(), None, &supervisors);
         let healthy = || async {
             health::problem(&kafka.probe())
                 .await

@@ -7,7 +7,7 @@ use crate::extract::Tags;
 
 /// The average speed between junctions, as a share of the limit. It is the value of car.lua, and
 /// fits the limits of [`super::Class`].
-pub const DRIVEN_OF_LIMIT: f64 = 0.8;
+pub(crate) const DRIVEN_OF_LIMIT: f64 = 0.8;
 
 /// The range of limits that are accepted, in km/h.
 const BELIEVED_KMH: std::ops::RangeInclusive<f64> = 1.0..=150.0;
@@ -57,7 +57,7 @@ const COUNTRIES: [(&str, [f64; 4]); 24] = [
 
 /// The tagged limit in a direction (`forward` or `backward`) in km/h. Returns `None` if there is no
 /// tag or it cannot be parsed.
-pub fn limit_kmh(tags: Tags<'_>, direction: &str) -> Option<f64> {
+pub(crate) fn limit_kmh(tags: Tags<'_>, direction: &str) -> Option<f64> {
     let of_direction = match direction {
         "forward" => tags.get("maxspeed:forward"),
         _ => tags.get("maxspeed:backward"),
@@ -76,7 +76,7 @@ pub fn limit_kmh(tags: Tags<'_>, direction: &str) -> Option<f64> {
 }
 
 /// Whether the way has a speed limit that cannot be parsed.
-pub fn is_unread(tags: Tags<'_>) -> bool {
+pub(crate) fn is_unread(tags: Tags<'_>) -> bool {
     tags.get("maxspeed")
         .is_some_and(|text| !matches!(text, "signals" | "variable") && parse(text).is_none())
 }

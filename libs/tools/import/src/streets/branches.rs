@@ -9,8 +9,8 @@ use super::{
 };
 use crate::car::Class;
 
-#[derive(Debug)]
-pub(crate) struct Branch {
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Branch {
     pub(super) at: Point,
     pub(super) bearing_deg: u16,
     pub(super) class: Class,

@@ -13,7 +13,7 @@ use hexcab_types::Point;
 use super::{Branch, Edge, Network};
 use crate::car::Level;
 
-/// Writes the junctions, edges and forbidden turns into a folder.
+/// Writes the junctions, edges, forbidden turns and branches into a folder.
 ///
 /// # Errors
 /// Fails if a file cannot be written.
@@ -53,10 +53,11 @@ pub fn write(network: &Network, dir: &Path) -> io::Result<()> {
         let numbers: Vec<String> = junctions.iter().map(u32::to_string).collect();
         vec![numbers.join(" ")]
     });
-    table(&dir.join(TURNS_FILE), &["nodes"], turns)
+    table(&dir.join(TURNS_FILE), &["nodes"], turns)?;
+    write_branches(&network.branches, &network.names, dir)
 }
 
-pub(crate) fn write_branches(branches: &[Branch], names: &[String], dir: &Path) -> io::Result<()> {
+fn write_branches(branches: &[Branch], names: &[String], dir: &Path) -> io::Result<()> {
     let rows = branches.iter().map(|branch| {
         let (lat, lon) = degrees(branch.at);
         vec![

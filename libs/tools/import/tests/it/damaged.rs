@@ -3,10 +3,7 @@
 
 use std::path::Path;
 
-use hexcab_import::{
-    extract::{Extract, ExtractError},
-    streets,
-};
+use hexcab_import::{Extract, ExtractError, streets};
 use proptest::prelude::*;
 
 use crate::{
@@ -19,7 +16,7 @@ fn read(bytes: &[u8]) -> Result<usize, ExtractError> {
     let path = dir.path().join("town.osm.pbf");
     std::fs::write(&path, bytes).unwrap();
     let extract = Extract::open(&path)?;
-    let network = streets::read(&extract, None, &SPEED_LIMIT_ONLY, &mut |_| {})?;
+    let network = streets::read(&extract, None, None, &SPEED_LIMIT_ONLY, &mut |_| {})?;
     Ok(network.edges.len())
 }
 

@@ -1,10 +1,8 @@
 //! Tests street graphs of small maps: directions, junctions, driving times, and what is left out.
 
-use hexcab_cities::Area;
+use hexcab_cities::{Area, Tz};
 use hexcab_import::{
-    car::WayExclusion,
-    extract::Extract,
-    import,
+    Extract, WayExclusion, import,
     streets::{self, Times},
 };
 use hexcab_road::{HourOfWeek, Leg, RoadGraph, RoadTimes as _};
@@ -116,7 +114,7 @@ fn streets_on_different_levels_are_not_connected() {
         .network()
         .edges
         .iter()
-        .filter(|edge| edge.level == hexcab_import::car::Level::Bridge)
+        .filter(|edge| edge.level == hexcab_import::Level::Bridge)
         .count();
     assert_eq!(bridge, 2);
 }
@@ -185,7 +183,7 @@ fn streets_that_reach_the_180th_meridian_are_refused() {
             (2, -168_000_000, east, Vec::new()),
         ];
         map.write(&dir.path().join("town.osm.pbf"), DEFAULT_STYLE);
-        let request = request(dir.path(), chrono_tz::Pacific::Fiji);
+        let request = request(dir.path(), Tz::named("Pacific/Fiji"));
         let error = import(&request, &mut |_| {}).unwrap_err().to_string();
         assert!(error.contains("reach the 180th meridian"), "{error}");
     }
@@ -383,6 +381,7 @@ fn all_encodings_give_the_same_streets() {
         let read = streets::read(
             &Extract::open(&path).unwrap(),
             None,
+            None,
             &SPEED_LIMIT_ONLY,
             &mut |_| {},
         )
@@ -397,6 +396,7 @@ fn all_encodings_give_the_same_streets() {
     std::fs::write(&path, map.xml()).unwrap();
     let read = streets::read(
         &Extract::open(&path).unwrap(),
+        None,
         None,
         &SPEED_LIMIT_ONLY,
         &mut |_| {},
@@ -421,7 +421,14 @@ fn streets_end_at_the_border_of_the_area() {
     };
     let extract = Extract::open(&path).unwrap();
     let inside = streets::nodes_inside(&extract, area, &mut |_| {}).unwrap();
-    let network = streets::read(&extract, Some(&inside), &SPEED_LIMIT_ONLY, &mut |_| {}).unwrap();
+    let network = streets::read(
+        &extract,
+        Some(&inside),
+        None,
+        &SPEED_LIMIT_ONLY,
+        &mut |_| {},
+    )
+    .unwrap();
     assert!(
         network
             .junctions

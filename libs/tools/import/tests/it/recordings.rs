@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use chrono_tz::Tz;
-use hexcab_cities::{City, build::build, replay};
-use hexcab_import::{ImportError, ImportRequest, import, summary::Summary};
+use hexcab_cities::{City, Tz, build::build, replay};
+use hexcab_import::{ImportError, ImportRequest, Summary, import};
 use hexcab_road::RoadGraph;
 use hexcab_types::Timestamp;
 
@@ -41,7 +40,7 @@ impl Town {
     pub fn request(&self, trips: Option<&str>) -> ImportRequest {
         ImportRequest {
             trips: trips.map(|text| self.file("rides.csv", text)),
-            ..request(self.dir.path(), Tz::Europe__Berlin)
+            ..request(self.dir.path(), Tz::named("Europe/Berlin"))
         }
     }
 
@@ -89,7 +88,7 @@ fn an_import_without_rides_has_the_same_speed_at_all_hours() {
     let city = City::read(&town.path("out")).unwrap();
     assert_eq!(
         (city.time_zone, city.id.as_str()),
-        (Tz::Europe__Berlin, "town")
+        (Tz::named("Europe/Berlin"), "town")
     );
     assert!(city.area.contains(at(0.0, 0.0)) && city.area.contains(at(2.0, 2.0)));
     let said = summary.to_string();
@@ -409,7 +408,7 @@ fn a_profile_is_built_from_an_imported_folder() {
     let city = City::read(&out).unwrap();
     let report = build(&city, &out, &profile, &mut |_| {}).unwrap();
     assert_eq!((report.rides, report.rides_in_graph), (14 * 96, 14 * 96));
-    hexcab_cities::Profile::read(&out).unwrap();
+    hexcab_cities::Profile::load(out.to_str().unwrap()).unwrap();
 }
 
 #[test]

@@ -1,8 +1,7 @@
 //! An import keeps the roads and places of the region, and the town stays as large as its box.
 
-use chrono_tz::Europe::Berlin;
-use hexcab_cities::{Area, City, CurrentRoads};
-use hexcab_import::{ImportRequest, import_with_region};
+use hexcab_cities::{Area, City, CurrentRoads, Tz};
+use hexcab_import::{ImportRequest, import};
 use hexcab_places::list::PLACES_FILE;
 use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes as _, graph::ORDER_FILE};
 use tempfile::TempDir;
@@ -33,10 +32,11 @@ fn imported() -> TempDir {
             north: 52.51,
             east: 13.41,
         }),
+        region_km: 50,
         out: dir.path().to_owned(),
-        ..request(dir.path(), Berlin)
+        ..request(dir.path(), Tz::named("Europe/Berlin"))
     };
-    let summary = import_with_region(&request, 50, &mut |_| {}).unwrap();
+    let summary = import(&request, &mut |_| {}).unwrap();
     assert_eq!(
         (summary.found.parts_cut, summary.found.nodes_missing),
         (0, 0)

@@ -2,12 +2,9 @@
 
 use std::{path::PathBuf, time::Instant};
 
-use chrono_tz::Tz;
-use hexcab_cities::replay;
+use hexcab_cities::{Tz, replay};
 use hexcab_import::{
-    ImportRequest,
-    extract::Extract,
-    import,
+    Extract, ImportRequest, import,
     streets::{self, Network},
 };
 use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes as _};
@@ -34,7 +31,7 @@ fn write_and_read(data: &std::path::Path, dir: &std::path::Path) -> Network {
     roads::map_of(data).write(&path, DEFAULT_STYLE);
     let start = Instant::now();
     let extract = Extract::open(&path).unwrap();
-    let network = streets::read(&extract, None, &SPEED_LIMIT_ONLY, &mut |_| {}).unwrap();
+    let network = streets::read(&extract, None, None, &SPEED_LIMIT_ONLY, &mut |_| {}).unwrap();
     let nodes = network.found.nodes;
     let took = start.elapsed();
     println!(
@@ -114,7 +111,7 @@ fn importing_the_recording_gives_the_same_rides_and_traffic_factors() {
     let request = ImportRequest {
         trips: Some(data.join("trips-0517-0530.csv.gz")),
         shifts: Some(data.join("shifts-0517-0530.csv.gz")),
-        ..request(dir.path(), Tz::America__Los_Angeles)
+        ..request(dir.path(), Tz::named("America/Los_Angeles"))
     };
     let start = Instant::now();
     let summary = import(&request, &mut |_| {}).unwrap();

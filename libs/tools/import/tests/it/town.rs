@@ -2,10 +2,9 @@
 
 use std::path::Path;
 
-use chrono_tz::Tz;
+use hexcab_cities::Tz;
 use hexcab_import::{
-    ImportRequest,
-    extract::Extract,
+    Extract, ImportRequest,
     recording::Reading,
     streets::{self, Network, Times},
 };
@@ -62,7 +61,14 @@ impl Map {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("town.osm.pbf");
         self.write(&path, DEFAULT_STYLE);
-        streets::read(&Extract::open(&path).unwrap(), None, times, &mut |_| {}).unwrap()
+        streets::read(
+            &Extract::open(&path).unwrap(),
+            None,
+            None,
+            times,
+            &mut |_| {},
+        )
+        .unwrap()
     }
 
     pub fn graph(&self) -> RoadGraph {
@@ -110,6 +116,7 @@ pub fn request(dir: &Path, zone: Tz) -> ImportRequest {
         shifts: None,
         reading: Reading::default(),
         area: None,
+        region_km: 0,
         id: CityId::new("town").unwrap(),
         name: "Town".to_owned(),
         time_zone: zone,

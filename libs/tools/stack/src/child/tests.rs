@@ -58,13 +58,11 @@ fn exists(pid: u32) -> bool {
 
 #[test]
 fn the_restart_delay_doubles_to_its_limit_and_resets_after_a_stable_run() {
-    let mut backoff = Backoff::default();
-    let waits: Vec<u128> = (0..8)
-        .map(|_| backoff.after(Duration::ZERO).as_millis())
-        .collect();
+    let mut delays = restart_delays();
+    let mut wait_ms = |lived| next_delay(&mut delays, lived).as_millis();
+    let waits = [Duration::ZERO; 8].map(&mut wait_ms);
     assert_eq!(waits, [100, 200, 400, 800, 1600, 3200, 5000, 5000]);
-    assert_eq!(backoff.after(STABLE_AFTER), BACKOFF_FIRST);
-    assert_eq!(backoff.after(Duration::ZERO), BACKOFF_FIRST * 2);
+    assert_eq!([STABLE_AFTER, Duration::ZERO].map(wait_ms), [100, 200]);
 }
 
 #[tokio::test]

@@ -1,17 +1,19 @@
-//! Decides who may use the sign-in and control endpoints.
+//! Decides who may use the endpoints of `hexcab up`.
 //!
 //! In a trial every local user may. In a city with a public address, a request needs the service
 //! token: as `Authorization: Bearer …`, or as the password in the URL. `city.json` has such URLs,
-//! so a program that can read that file needs nothing else.
+//! so a program that can read that file needs nothing else. The receiver of telemetry has a token of
+//! its own.
 
 use axum::{
     Router,
     extract::Request,
-    http::{HeaderValue, StatusCode, header::AUTHORIZATION},
+    http::{StatusCode, header::AUTHORIZATION},
     middleware::{self, Next},
     response::IntoResponse as _,
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use subtle::ConstantTimeEq as _;
 
 use crate::services::{listen, url};
 
@@ -50,24 +52,20 @@ impl Access {
         ];
         router.layer(middleware::from_fn(move |request: Request, next: Next| {
             let sent = request.headers().get(AUTHORIZATION);
-            let is_allowed = sent.is_some_and(|sent| accepted.iter().any(|it| is_same(sent, it)));
+            let is_allowed = sent.is_some_and(|sent| {
+                accepted
+                    .iter()
+                    .any(|it| it.as_bytes().ct_eq(sent.as_bytes()).into())
+            });
             async move {
                 if is_allowed {
                     return next.run(request).await;
                 }
-                let problem =
-                    "this city has a public address, so this endpoint needs its service token\n";
+                let problem = "this city has a public address, so this endpoint needs a token\n";
                 (StatusCode::UNAUTHORIZED, problem).into_response()
             }
         }))
     }
-}
-
-/// Takes the same time wherever the first difference is, so that the time reveals nothing.
-fn is_same(sent: &HeaderValue, expected: &str) -> bool {
-    let pairs = sent.as_bytes().iter().zip(expected.bytes());
-    let difference = pairs.fold(0, |all, (a, b)| std::hint::black_box(all | (a ^ b)));
-    sent.len() == expected.len() && difference == 0
 }
 
 fn percent_encoded(byte: u8) -> String {

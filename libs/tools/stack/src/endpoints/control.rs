@@ -60,7 +60,6 @@ pub struct StatusView {
     /// The stores and the services, in the order in which they started.
     pub services: Vec<ServiceView>,
     /// What the operator should know although all processes may be healthy.
-    #[serde(default)]
     pub notices: Vec<String>,
 }
 
@@ -82,7 +81,7 @@ pub struct ServiceView {
 ///
 /// # Errors
 /// Fails when the port is in use.
-pub async fn serve(port: u16, running: Arc<Running>, tasks: &Tasks) -> anyhow::Result<()> {
+pub(crate) async fn serve(port: u16, running: Arc<Running>, tasks: &Tasks) -> anyhow::Result<()> {
     let address = SocketAddr::from(([127, 0, 0, 1], port));
     let listener = tokio::net::TcpListener::bind(address)
         .await

@@ -40,10 +40,11 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tonic::{
     Request, Response, Status,
+    service::Routes,
     transport::{Channel, Endpoint},
 };
 
-use super::{metrics::MetricStore, spans::SpanStore};
+use super::{access::Access, metrics::MetricStore, spans::SpanStore};
 
 /// The largest request size.
 const MAX_MESSAGE_BYTES: usize = 16 << 20;
@@ -72,6 +73,7 @@ impl Receiver {
         port: u16,
         collector: Option<&str>,
         index: TraceIndex,
+        access: &Access,
         tasks: &Tasks,
     ) -> anyhow::Result<Self> {
         let address = SocketAddr::from(([127, 0, 0, 1], port));
@@ -95,6 +97,8 @@ impl Receiver {
             LogsServiceServer::new(receiver.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES);
         let metrics = MetricsServiceServer::new(receiver.metrics.clone())
             .max_decoding_message_size(MAX_MESSAGE_BYTES);
+        let routes = Routes::new(spans).add_service(lines).add_service(metrics);
+        let guarded = Routes::from(access.guard(routes.into_axum_router()));
         let stop = tasks.shutdown();
         let incoming = futures::stream::unfold(listener, |listener| async move {
             let (connection, _) = hexcab_chassis::accept(&listener).await;
@@ -102,9 +106,7 @@ impl Receiver {
         });
         tasks.spawn("receiver", async move {
             tonic::transport::Server::builder()
-                .add_service(spans)
-                .add_service(lines)
-                .add_service(metrics)
+                .add_routes(guarded)
                 .serve_with_incoming_shutdown(incoming, stop.cancelled_owned())
                 .await
                 .context("cannot receive spans, metrics and log lines")
@@ -320,6 +322,28 @@ mod tests {
     use tokio::{io::AsyncReadExt as _, net::TcpListener};
 
     use super::*;
+
+    #[tokio::test]
+    async fn a_receiver_with_a_token_refuses_other_senders() {
+        let mut ports = crate::ports::Ports::default();
+        let port = ports.take(None).unwrap();
+        let tasks = Tasks::new();
+        let access = Access::Token("right".to_owned());
+        Receiver::start(port, None, TraceIndex::default(), &access, &tasks)
+            .await
+            .unwrap();
+        let endpoint = Endpoint::new(crate::services::url(port)).unwrap();
+        let mut client = TraceServiceClient::new(endpoint.connect_lazy());
+        for (token, is_accepted) in [(None, false), (Some("wrong"), false), (Some("right"), true)] {
+            let mut request = Request::new(ExportTraceServiceRequest::default());
+            if let Some(token) = token {
+                let header = format!("Bearer {token}").parse().unwrap();
+                request.metadata_mut().insert("authorization", header);
+            }
+            let response = client.export(request).await;
+            assert_eq!(response.is_ok(), is_accepted, "{token:?}: {response:?}");
+        }
+    }
 
     #[tokio::test]
     async fn an_https_collector_gets_no_clear_text() {

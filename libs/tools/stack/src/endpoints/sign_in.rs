@@ -23,7 +23,7 @@ use hexcab_chassis::{
     Clock, Tasks,
     token::{Signer, USER_TOKEN_TYPE, user_claims},
 };
-use hexcab_types::{DriverId, OperatorId, RiderId};
+use hexcab_types::{DriverId, OperatorId, OperatorRole, RiderId};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -31,7 +31,7 @@ use super::{access::Access, code_inbox, test_city, test_drivers::TestDrivers, te
 
 /// Longer than the access tokens of identity, because these tokens cannot be refreshed: a script or
 /// a test on a busy machine must be able to finish with the one that it has.
-pub const TOKEN_TTL_S: i64 = 3_600;
+pub(crate) const TOKEN_TTL_S: i64 = 3_600;
 
 /// How long a person is signed in to the console, in seconds. The console cannot get a new token by
 /// itself.
@@ -108,10 +108,12 @@ impl Issuer {
             .unwrap_or_else(Uuid::now_v7);
         // User tokens use real time, whatever the speed of the city's clock.
         let now_s = Clock::system().now().timestamp();
-        let token = self.0.sign(
-            USER_TOKEN_TYPE,
-            &user_claims(request.role.name(id), now_s, ttl_s),
-        )?;
+        let subject = match request.role {
+            Role::Rider | Role::Driver => request.role.name(id),
+            Role::Operator => OperatorRole::Administrator.subject(id.into()),
+        };
+        let claims = user_claims(subject, now_s, ttl_s);
+        let token = self.0.sign(USER_TOKEN_TYPE, &claims)?;
         Ok(SignedIn {
             token,
             role: request.role,

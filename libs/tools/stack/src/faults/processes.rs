@@ -14,7 +14,6 @@ const TIMEOUT: Duration = Duration::from_secs(300);
 static CLIENT: LazyLock<Client> = LazyLock::new(Client::new);
 
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub enum Processes {
     /// The URL of the control endpoint.
     Launcher(String),

@@ -7,12 +7,11 @@ use std::{
     collections::BTreeMap,
     ffi::OsString,
     io::ErrorKind,
-    net::{SocketAddr, TcpStream},
     path::{Path, PathBuf},
-    time::Duration,
 };
 
 use anyhow::{Context as _, anyhow, bail};
+use hexcab_cities::City;
 use serde::{Deserialize, Serialize};
 
 use super::{CITY_FILE, SERVER_DIR, lock, owner};
@@ -22,7 +21,6 @@ use crate::{fleet::options_file::OPTIONS_FILE, stores::kafka};
 pub(super) const CITY_DIR: &str = "HEXCAB_CITY_DIR";
 /// The variable with the clock of a cluster, whose `city.json` is the same for every clock.
 pub(super) const CLOCK: &str = "HEXCAB_CLOCK";
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The addresses and other details of a running city.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -59,6 +57,8 @@ pub struct CityFile {
     /// clock.
     #[serde(default)]
     pub options: Vec<String>,
+    /// The directory of `--data`.
+    pub data_dir: Option<PathBuf>,
     /// The address at which phones reach a real fleet. [`Self::sign_in`] and [`Self::control`] then
     /// contain the service token, and must not be shown.
     #[serde(default)]
@@ -69,9 +69,6 @@ pub struct CityFile {
     /// The version of that program.
     #[serde(default)]
     pub version: String,
-    /// Whether `hexcab up` holds the lock of the folder.
-    #[serde(default)]
-    pub holds_lock: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -96,6 +93,11 @@ impl CityFile {
 
     pub fn database(&self, name: &str) -> String {
         hexcab_verify::database_url(&self.postgres, name)
+    }
+
+    /// Reads the rules of the city.
+    pub fn rules(&self) -> anyhow::Result<City> {
+        City::load(&self.city).with_context(|| format!("cannot read the rules of {}", self.city))
     }
 
     /// The brokers as `hexcab-events` takes them: `USER:PASSWORD@HOST:PORT` if they have a password.
@@ -146,26 +148,13 @@ impl CityFile {
     }
 
     /// Whether the city that has written this file still runs.
-    pub(super) fn is_running(&self, dir: &Path) -> bool {
-        if self.holds_lock {
-            return lock::is_in_use(dir);
-        }
-        // Older releases have no lock, but their control endpoint ends with them. A cluster has
-        // neither.
-        let has_ended =
-            Path::new("/proc/self").exists() && !Path::new(&format!("/proc/{}", self.pid)).exists();
-        let control = self
-            .control
-            .trim_start_matches("http://")
-            .parse::<SocketAddr>();
-        !has_ended
-            && control
-                .ok()
-                .is_none_or(|address| TcpStream::connect_timeout(&address, CONNECT_TIMEOUT).is_ok())
+    fn is_running(&self, dir: &Path) -> bool {
+        // A cluster has no `hexcab up`, and so neither a control endpoint nor a lock.
+        self.control.is_empty() || lock::is_in_use(dir)
     }
 
-    /// Reads the file, whether its city runs or not. A power cut can have left that of an older
-    /// release empty.
+    /// Reads the file, whether its city runs or not. One that a power cut has left empty counts as
+    /// missing.
     pub(super) fn read(dir: &Path) -> anyhow::Result<Option<Self>> {
         let path = dir.join(CITY_FILE);
         let cannot_read = || format!("cannot read {}", path.display());

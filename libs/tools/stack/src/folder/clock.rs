@@ -10,7 +10,7 @@ use chrono::{DurationRound as _, TimeDelta};
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_cities::City;
 use hexcab_types::Timestamp;
-use hexcab_verify::database_url;
+use hexcab_verify::{database_url, has_table};
 use sqlx::{Connection as _, FromRow, PgConnection, postgres::PgRow};
 use uuid::Uuid;
 
@@ -165,16 +165,12 @@ async fn first_row<T>(
     database: &str,
     table: &str,
     query: &'static str,
-) -> sqlx::Result<Option<T>>
+) -> anyhow::Result<Option<T>>
 where
     T: for<'row> FromRow<'row, PgRow> + Send + Unpin,
 {
     let mut connection = PgConnection::connect(&database_url(postgres, database)).await?;
-    let has_table: bool = sqlx::query_scalar("SELECT to_regclass($1) IS NOT NULL")
-        .bind(table)
-        .fetch_one(&mut connection)
-        .await?;
-    let row = if has_table {
+    let row = if has_table(&mut connection, table).await? {
         sqlx::query_as(query)
             .fetch_optional(&mut connection)
             .await?
@@ -197,10 +193,10 @@ fn next_minute(time: Timestamp, city: &City) -> String {
     let rounded = time
         .duration_round_up(TimeDelta::minutes(1))
         .unwrap_or(time);
-    let local = rounded.with_timezone(&city.calendar());
+    let local = rounded.with_timezone(&city.time_zone);
     let first = local
         .naive_local()
-        .and_local_timezone(city.calendar())
+        .and_local_timezone(city.time_zone)
         .earliest();
     if first.is_some_and(|first| first == local) {
         local.format("%Y-%m-%dT%H:%M").to_string()

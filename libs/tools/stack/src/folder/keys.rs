@@ -75,7 +75,7 @@ pub(super) fn kafka_password(dir: &Path) -> anyhow::Result<String> {
     Ok(password.to_owned())
 }
 
-fn random() -> String {
+pub(crate) fn random() -> String {
     hex::encode(rand::random::<[u8; 24]>())
 }
 
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_of_an_earlier_version_gets_the_missing_secrets() {
+    fn a_missing_secret_is_created_and_the_others_stay() {
         let dir = tempfile::tempdir().unwrap();
         let keys = Keys::create_missing(dir.path()).unwrap();
         let token = std::fs::read_to_string(&keys.service_token).unwrap();

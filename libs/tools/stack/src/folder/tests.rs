@@ -2,6 +2,8 @@
 
 use super::*;
 
+const CONTROL: &str = "http://control.test";
+
 #[test]
 fn only_a_temporary_folder_is_deleted_unless_it_is_kept() {
     let outer = tempfile::tempdir().unwrap();
@@ -39,11 +41,11 @@ fn a_running_city_is_found_after_another_one_has_ended() {
     let outer = tempfile::tempdir().unwrap();
     let started = StartedCities(outer.path().join("cache/running"));
     assert!(started.last().unwrap_err().to_string().contains("--dir"));
-    let city = |name: &str, pid: u32| {
+    let city = |name: &str, control: &str| {
         let dir = outer.path().join(name);
         std::fs::create_dir(&dir).unwrap();
         let file = CityFile {
-            pid,
+            control: control.to_owned(),
             ..CityFile::default()
         };
         let text = serde_json::to_string(&file).unwrap();
@@ -51,13 +53,12 @@ fn a_running_city_is_found_after_another_one_has_ended() {
         started.add(&dir).unwrap();
         dir
     };
-    let own = std::process::id();
-    let [first, second] = [city("first", own), city("second", own)];
+    // A city without a control endpoint counts as running.
+    let [first, second] = [city("first", ""), city("second", "")];
     assert_eq!(started.last().unwrap().0, second);
     started.remove(&second).unwrap();
     assert_eq!(started.last().unwrap().0, first);
-    // This one was killed. No process has the highest id.
-    city("killed", u32::MAX);
+    city("killed", CONTROL);
     assert_eq!(started.last().unwrap().0, first);
     started.remove(&first).unwrap();
     let problem = started.last().unwrap_err().to_string();
@@ -86,14 +87,12 @@ fn a_folder_without_a_city_file_has_no_running_city() {
 }
 
 /// Leaves the `city.json` of a killed city whose process id another process has now.
-fn leave_city_file(dir: &Path, holds_lock: bool) {
-    let mut ports = crate::machine::ports::Ports::default();
+fn leave_city_file(dir: &Path) {
     let file = CityFile {
         pid: std::process::id(),
         city: "/srv/krems".to_owned(),
-        control: crate::services::url(ports.take(None).unwrap()),
+        control: CONTROL.to_owned(),
         options: vec!["--policy".to_owned(), "swaps".to_owned()],
-        holds_lock,
         ..CityFile::default()
     };
     std::fs::write(dir.join(CITY_FILE), serde_json::to_string(&file).unwrap()).unwrap();
@@ -101,22 +100,20 @@ fn leave_city_file(dir: &Path, holds_lock: bool) {
 
 #[test]
 fn a_reused_process_id_is_no_running_city() {
-    for holds_lock in [true, false] {
-        let dir = tempfile::tempdir().unwrap();
-        leave_city_file(dir.path(), holds_lock);
-        let problem = || CityFile::find(Some(dir.path())).unwrap_err().to_string();
-        assert!(problem().contains("is not running"), "{}", problem());
-        let folder = Folder::open(Some(dir.path())).unwrap();
-        assert!(folder.was_interrupted());
-        assert!(problem().contains("is starting"), "{}", problem());
-    }
+    let dir = tempfile::tempdir().unwrap();
+    leave_city_file(dir.path());
+    let problem = || CityFile::find(Some(dir.path())).unwrap_err().to_string();
+    assert!(problem().contains("is not running"), "{}", problem());
+    let folder = Folder::open(Some(dir.path())).unwrap();
+    assert!(folder.was_interrupted());
+    assert!(problem().contains("is starting"), "{}", problem());
 }
 
 #[test]
 fn a_killed_city_is_not_found_while_the_next_one_starts() {
     for _ in 0..50 {
         let dir = tempfile::tempdir().unwrap();
-        leave_city_file(dir.path(), true);
+        leave_city_file(dir.path());
         std::thread::scope(|scope| {
             let next = scope.spawn(|| Folder::open(Some(dir.path())).unwrap());
             while !next.is_finished() {
@@ -138,9 +135,9 @@ async fn a_folder_has_one_city_from_the_beginning_of_its_start() {
 }
 
 #[test]
-fn a_killed_city_of_an_older_release_keeps_its_city_and_options() {
+fn a_killed_city_without_an_options_file_keeps_its_city_and_options() {
     let dir = tempfile::tempdir().unwrap();
-    leave_city_file(dir.path(), false);
+    leave_city_file(dir.path());
     let before = remembered_options(dir.path()).unwrap();
     assert_eq!(before.city.as_deref(), Some("/srv/krems"));
     assert_eq!(before.policy.as_deref(), Some("swaps"));

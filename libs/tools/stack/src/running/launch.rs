@@ -6,7 +6,7 @@ use crate::{
     endpoints::control,
     folder::{CityFile, clock},
     machine::logs,
-    services::url,
+    services::{listen, url},
     stores::RunningStores,
     terminal,
 };
@@ -25,8 +25,8 @@ impl Running {
         } = &self.running_stores;
         kafka.create_topics().await?;
         terminal::step(format_args!("kafka on {}", kafka.bootstrap()));
-        if let Some(cassandra) = cassandra {
-            terminal::step(format_args!("cassandra on {}", cassandra.address()));
+        if cassandra.is_some() {
+            terminal::step(format_args!("cassandra on {}", listen(self.plan.cassandra)));
         }
         clock::save_in_task(self);
         for child in &self.services {

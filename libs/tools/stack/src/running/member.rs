@@ -6,17 +6,30 @@ use anyhow::bail;
 
 use super::{MAX_CRASHES, READY_POLL, READY_TIMEOUT};
 use crate::{
+    child::Child,
     health::{self, Probe},
     machine::logs,
     process::Process,
 };
 
 /// A store or a service.
+#[derive(Clone)]
 pub struct Member {
     pub(crate) name: &'static str,
     pub(crate) process: Arc<dyn Process>,
     pub(crate) probe: Probe,
     pub(crate) log: PathBuf,
+}
+
+impl Member {
+    pub fn supervised(name: &'static str, child: Arc<Child>, probe: Probe) -> Self {
+        Self {
+            name,
+            log: child.log(),
+            process: child,
+            probe,
+        }
+    }
 }
 
 pub async fn wait_until_member_healthy(member: &Member) -> anyhow::Result<()> {

@@ -61,7 +61,7 @@ const GERMAN_TEXTS: [(&str, &str); 2] = [
     ),
 ];
 
-pub struct ServiceSpecs<'a> {
+pub(crate) struct ServiceSpecs<'a> {
     pub binaries: &'a Path,
     pub folder: &'a Folder,
     pub ports: PortPlan,
@@ -76,6 +76,8 @@ pub struct ServiceSpecs<'a> {
     pub stores: Stores,
     /// The URL for spans, metrics and log lines.
     pub otlp: String,
+    /// The token that `otlp` requires: letters and digits.
+    pub otlp_token: Option<String>,
     /// Whether services also send their log lines to `otlp`. They always write them to files.
     pub lines: bool,
     /// The city's clock, in the format of `HEXCAB_CLOCK`.
@@ -202,6 +204,9 @@ impl ServiceSpecs<'_> {
             }
         }
         environment.set("TELEMETRY__OTLP_ENDPOINT", &self.otlp);
+        if let Some(token) = &self.otlp_token {
+            environment.set_otlp_token(token);
+        }
         environment.set("TELEMETRY__OTLP_LOGS", self.lines.to_string());
         environment.set("TELEMETRY__LOG_FORMAT", "json");
         if matches!(
@@ -288,9 +293,6 @@ impl ServiceSpecs<'_> {
                     environment.set("PROCESSOR__PAYMENT_METHOD", TEST_CARD);
                 }
                 environment.set("PROCESSOR__API_KEY_FILE", self.keys.processor_key.display());
-                if self.is_trial() {
-                    environment.set("PROCESSOR__PAYMENT_METHOD", "pm_card_visa");
-                }
                 environment.set("WEBHOOK__LISTEN", listen(self.ports.webhook));
                 environment.set("WEBHOOK__SHARE_PORT", true);
                 environment.set("WEBHOOK__SECRETS_FILE", self.keys.webhook_secret.display());

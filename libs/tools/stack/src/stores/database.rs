@@ -56,15 +56,6 @@ impl Database {
         dir: PathBuf,
         port: u16,
         durability: Durability,
-        stop: &Stop,
-    ) -> anyhow::Result<Self> {
-        Self::start_with_settings(dir, port, durability, Vec::new(), stop).await
-    }
-
-    pub(crate) async fn start_with_settings(
-        dir: PathBuf,
-        port: u16,
-        durability: Durability,
         settings: Vec<String>,
         stop: &Stop,
     ) -> anyhow::Result<Self> {
@@ -324,7 +315,7 @@ mod tests {
             hexcab_testkit::eventually(|| async { sign.exists().then_some(()) }).await;
             stop.cancel();
         };
-        let start = Database::start(home.clone(), port, Durability::Test, &stop);
+        let start = Database::start(home.clone(), port, Durability::Test, Vec::new(), &stop);
         let (started, ()) = tokio::join!(start, query);
         (dir, started)
     }
@@ -337,7 +328,7 @@ mod tests {
         let port = ports.take(None).unwrap();
         let home = dir.path().join("postgres");
         let stop = Stop::default();
-        let database = Database::start(home, port, Durability::Test, &stop)
+        let database = Database::start(home, port, Durability::Test, Vec::new(), &stop)
             .await
             .unwrap();
         let url = format!("{}trip", database.url());
@@ -388,7 +379,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_folder_of_an_earlier_version_gets_the_missing_databases() {
+    async fn missing_databases_are_created_at_the_next_start() {
         let mut ports = Ports::default();
         let (dir, database, mut connection) = server_with_a_row(&mut ports).await;
         sqlx::raw_sql("DROP DATABASE identity")
@@ -399,7 +390,7 @@ mod tests {
         let port = ports.take(None).unwrap();
         let home = dir.path().join("postgres");
         let stop = Stop::default();
-        let again = Database::start(home, port, Durability::Test, &stop)
+        let again = Database::start(home, port, Durability::Test, Vec::new(), &stop)
             .await
             .unwrap();
         let identity = format!("{}identity", again.url());

@@ -11,7 +11,7 @@ pub mod embedded;
 pub mod local;
 pub mod topics;
 
-use std::{path::PathBuf, sync::Arc};
+use std::sync::Arc;
 
 use hexcab_bus::{BusConfig, SecurityProtocol};
 use hexcab_chassis::{Secret, Tasks};
@@ -36,7 +36,6 @@ pub struct Kafka {
     topics: Topics,
     bootstrap: String,
     password: Option<Secret>,
-    log: PathBuf,
 }
 
 impl Kafka {
@@ -45,7 +44,7 @@ impl Kafka {
         child: Child,
         topics: Topics,
         bootstrap: String,
-        log: PathBuf,
+        password: Option<String>,
         tasks: &Tasks,
     ) -> Self {
         let child = Arc::new(child);
@@ -54,16 +53,7 @@ impl Kafka {
             child,
             topics,
             bootstrap,
-            password: None,
-            log,
-        }
-    }
-
-    #[must_use]
-    pub(crate) fn with_password(self, password: Option<String>) -> Self {
-        Self {
             password: password.map(Secret::new),
-            ..self
         }
     }
 
@@ -104,9 +94,5 @@ impl Kafka {
 
     pub fn probe(&self) -> Probe {
         Probe::Kafka(self.bootstrap.clone())
-    }
-
-    pub fn log(&self) -> PathBuf {
-        self.log.clone()
     }
 }

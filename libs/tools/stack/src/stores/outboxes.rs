@@ -105,7 +105,7 @@ pub async fn republish_after_loss(server: &str, at: Timestamp) -> anyhow::Result
 
 /// Waits until the relays have discarded the events that they queued before [`republish`] returned
 /// `republished`. The broker must be down.
-pub async fn recall(server: &str, republished: &[Republished]) -> anyhow::Result<()> {
+pub(crate) async fn recall(server: &str, republished: &[Republished]) -> anyhow::Result<()> {
     let recalls = republished
         .iter()
         .filter(|again| again.count > 0)

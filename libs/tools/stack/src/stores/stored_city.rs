@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use hexcab_verify::database_url;
+use hexcab_verify::{database_url, has_table};
 use sqlx::{Connection as _, PgConnection};
 
 /// The city that is about to start.
@@ -24,13 +24,10 @@ pub(crate) async fn check(postgres: &str, dir: &Path, wanted: Wanted<'_>) -> any
     compare(&stored, dir, &wanted)
 }
 
-async fn stored_ids(postgres: &str) -> sqlx::Result<Vec<String>> {
+async fn stored_ids(postgres: &str) -> anyhow::Result<Vec<String>> {
     let mut pricing = PgConnection::connect(&database_url(postgres, "pricing")).await?;
-    let has_table: bool = sqlx::query_scalar("SELECT to_regclass('fare_policies') IS NOT NULL")
-        .fetch_one(&mut pricing)
-        .await?;
     let mut ids = Vec::new();
-    if has_table {
+    if has_table(&mut pricing, "fare_policies").await? {
         ids = sqlx::query_scalar("SELECT DISTINCT city FROM fare_policies ORDER BY city")
             .fetch_all(&mut pricing)
             .await?;

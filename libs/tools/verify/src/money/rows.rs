@@ -173,7 +173,7 @@ pub struct ProcessorDispute {
 /// How many trips are in memory at once.
 const BATCH_TRIPS: i64 = if cfg!(test) { 1 } else { 20_000 };
 
-// The data of an earlier release can be verified before it has the newer columns.
+// Restored databases can be verified before they are migrated, without the last two columns.
 macro_rules! intents {
     () => {
         "SELECT id, trip, rider, method, state, currency, held_minor, captured_minor, rest_minor, owed_minor,
@@ -271,11 +271,7 @@ pub struct ProcessorRecords {
 }
 
 async fn adopted(payment: &mut PgConnection) -> anyhow::Result<HashMap<String, i64>> {
-    // The data of 0.1.4 can be verified before it is migrated.
-    let has_table: bool = sqlx::query_scalar("SELECT to_regclass('adopted_payments') IS NOT NULL")
-        .fetch_one(&mut *payment)
-        .await?;
-    if !has_table {
+    if !crate::has_table(payment, "adopted_payments").await? {
         return Ok(HashMap::new());
     }
     let rows: Vec<(String, i64)> = all(

@@ -79,7 +79,7 @@ async fn an_order_past_a_credit_limit_or_a_voucher_is_found() {
             ALL,
         ),
         (
-            "after a ride of an earlier version",
+            "after a ride without a first quote",
             format!("{small} UPDATE account_rides SET first_quote = NULL, known_at = NULL WHERE trip = {FIRST}"),
             ALL,
         ),
@@ -126,14 +126,14 @@ async fn rides_that_were_ordered_within_their_limits_are_no_violation() {
         ),
         ("a payment in between", paid.to_owned(), NONE),
         (
-            "rows of an earlier version",
+            "rows without recorded limits",
             "UPDATE account_rides SET first_quote = NULL, known_at = NULL, estimate_minor = 9000;
              UPDATE credit_reservations SET (approved_at, credit_limit_minor, max_uses, budget_minor) = (NULL, NULL, NULL, NULL)"
                 .to_owned(),
             NONE,
         ),
         (
-            "tables of an earlier version",
+            "tables without recorded limits",
             "ALTER TABLE credit_reservations DROP approved_at".to_owned(),
             NONE,
         ),

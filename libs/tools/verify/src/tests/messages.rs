@@ -209,7 +209,7 @@ async fn a_receipt_that_is_lost_or_overtakes_the_ride_is_found() {
 }
 
 /// Publishes and records the events of an edited ride with a corrected fare, and gives its rider
-/// these messages. Release 0.1.4 knows neither the edit nor the correction.
+/// these messages. The edit and the correction are kinds that may be late.
 async fn corrected_ride(databases: &mut Databases, messages: &str) {
     let after = Trip {
         name: format!("trips/{T}"),

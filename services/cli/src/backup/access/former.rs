@@ -9,11 +9,12 @@ use std::collections::{BTreeSet, HashSet};
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _};
+use hexcab_verify::has_table;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use uuid::Uuid;
 
 use super::paused;
-use crate::backup::server::{Server, has_table};
+use crate::backup::server::Server;
 
 const COPY_BATCH_ROWS: usize = 5_000;
 

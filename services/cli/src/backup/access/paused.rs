@@ -2,16 +2,17 @@
 //! each have a table `paused_access`, and refuse what has its id there.
 
 use anyhow::Context as _;
+use hexcab_verify::has_table;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use uuid::Uuid;
 
-use crate::backup::server::{Server, has_table};
+use crate::backup::server::Server;
 
 pub(super) const DATABASES: [&str; 3] = ["identity", "payment", "notification"];
 /// Payouts are paused as a whole.
 pub(super) const PAYOUTS: Uuid = Uuid::nil();
 
-pub const HOW_TO_RESUME: &str = "\
+pub(crate) const HOW_TO_RESUME: &str = "\
 To confirm them, with --dir or --postgres as for `hexcab verify`:
   1. hexcab paused resume ID   with the id of your own operator account
   2. In the console, revoke again the API keys and whatever else you withdrew since, and repeat changes of roles and bank
@@ -212,7 +213,7 @@ pub(super) async fn databases(server: &Server) -> anyhow::Result<Vec<&'static st
 }
 
 /// A line for each kind, and below it one for each of its first `most`.
-pub fn describe(paused: &[Paused], most: usize) -> String {
+pub(crate) fn describe(paused: &[Paused], most: usize) -> String {
     let mut lines = Vec::new();
     for of_kind in paused.chunk_by(|a, b| a.kind.name == b.kind.name) {
         lines.push(format!("  {}:\n", of_kind[0].kind.name));

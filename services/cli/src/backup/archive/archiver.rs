@@ -62,7 +62,7 @@ impl Archiver {
             )?;
         }
         let folder = folder(layout).context("cannot read the name of the archive")?;
-        // An earlier release, or the backup of a stopped city, runs Postgres without archiving.
+        // Postgres can have run without archiving, as it does for the backup of a stopped city.
         let last_start =
             fs::read_to_string(cluster.join("data/postmaster.opts")).unwrap_or_default();
         if !last_start.contains(ARCHIVE_MODE) && cluster.join(CONTINUES_FROM).exists() {

@@ -138,7 +138,6 @@ pub struct LearningArguments {
 
 /// Arguments of `hexcab evaluate surge`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
 pub struct SurgeArguments {
     /// Share of the recorded cabs to use. Separate several shares with commas
     #[arg(long = "fleet", value_name = "SHARE", default_value = "100%", value_delimiter = ',', value_parser = percentage)]

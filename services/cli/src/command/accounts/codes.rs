@@ -9,11 +9,10 @@ use hexcab_proto::{
     convert::{EnumText as _, timestamp},
     identity::v1::{ListCodesRequest, ValidCode, identity_service_client::IdentityServiceClient},
 };
-use hexcab_stack::{folder::CityFile, terminal};
+use hexcab_stack::{folder::CityFile, services::Service, terminal};
 use hexcab_types::Timestamp;
 
-use super::identity;
-use crate::cli::CodesArguments;
+use crate::{cli::CodesArguments, command::connection};
 
 /// Prints the codes, the newest first.
 ///
@@ -21,8 +20,11 @@ use crate::cli::CodesArguments;
 /// Fails when no city is running, or when a provider sends its codes.
 pub async fn run(arguments: CodesArguments) -> anyhow::Result<ExitCode> {
     let identity = match arguments.identity.zip(arguments.service_token_file) {
-        Some((address, token_file)) => identity::connect(&address, &token_file)?,
-        None => identity::connect_to_city(&CityFile::find(arguments.city.dir.as_deref())?.1)?,
+        Some((address, token_file)) => connection::to_address(&address, &token_file)?,
+        None => {
+            let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
+            connection::to_service(&city, Service::Identity)?
+        }
     };
     let listed = IdentityServiceClient::new(identity)
         .list_codes(ListCodesRequest {})

@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use hexcab_chassis::client::Channel;
 use hexcab_cities::City;
 use hexcab_import::drivers::{DriverLine, ReadOptions, read};
@@ -13,13 +13,13 @@ use hexcab_proto::identity::v1::{
     CheckDriverImportRequest, Document, ImportDriversRequest, ImportedDriver, NewDriver, Vehicle,
     driver_service_client::DriverServiceClient,
 };
-use hexcab_stack::folder::CityFile;
+use hexcab_stack::{folder::CityFile, services::Service};
 use hexcab_types::id::FleetId;
 use uuid::Uuid;
 
 use crate::{
     cli::{DriversArguments, DriversCommand, ImportDriversArguments},
-    command::money::payment::channel_to,
+    command::connection,
 };
 
 /// Number of drivers in one request. Identity accepts at most 100.
@@ -50,8 +50,7 @@ async fn run_import(
     city: &CityFile,
     arguments: &ImportDriversArguments,
 ) -> anyhow::Result<ExitCode> {
-    let rules = City::load(&city.city)
-        .with_context(|| format!("cannot read the rules of {}", city.city))?;
+    let rules = city.rules()?;
     let options = ReadOptions {
         columns: arguments.columns.clone(),
         dates: arguments.dates,
@@ -59,7 +58,7 @@ async fn run_import(
         country: rules.country().map(str::to_owned),
     };
     let file = read(&arguments.file, &options)?;
-    let mut identity = DriverServiceClient::new(channel_to(city, "identity")?);
+    let mut identity = DriverServiceClient::new(connection::to_service(city, Service::Identity)?);
     let name = arguments.file.display().to_string();
     let mut summary = ImportSummary {
         refused: file.problems,
@@ -95,7 +94,7 @@ async fn run_import(
         println!("Dry run: nothing was changed. An import would have this result:");
     }
     print(&summary);
-    if let Some(note) = hexcab_road::rows::unused_note(&file.unused_columns) {
+    if let Some(note) = hexcab_table::unused_note(&file.unused_columns) {
         println!("note: {note}");
     }
     Ok(crate::command::exit_code(summary.refused.is_empty()))

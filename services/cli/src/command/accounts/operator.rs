@@ -8,12 +8,14 @@ use hexcab_proto::identity::v1::{
     InviteOperatorRequest, InviteOperatorResponse, OperatorRole,
     operator_service_client::OperatorServiceClient,
 };
-use hexcab_stack::{folder::CityFile, terminal};
+use hexcab_stack::{folder::CityFile, services::Service, terminal};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
-use super::identity;
-use crate::cli::{InvitedRole, OperatorArguments, OperatorCommand};
+use crate::{
+    cli::{InvitedRole, OperatorArguments, OperatorCommand},
+    command::connection,
+};
 
 /// Runs the subcommand.
 ///
@@ -28,11 +30,12 @@ pub async fn run(arguments: OperatorArguments) -> anyhow::Result<ExitCode> {
         invitation.service_token_file,
     ) {
         (Some(gateway), Some(address), Some(token_file)) => {
-            (gateway, identity::connect(&address, &token_file)?)
+            (gateway, connection::to_address(&address, &token_file)?)
         }
         _ => {
             let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
-            (city.address().to_owned(), identity::connect_to_city(&city)?)
+            let identity = connection::to_service(&city, Service::Identity)?;
+            (city.address().to_owned(), identity)
         }
     };
     let role = invitation
@@ -62,13 +65,8 @@ pub async fn run(arguments: OperatorArguments) -> anyhow::Result<ExitCode> {
 /// # Errors
 /// Fails when the identity service does not answer.
 pub async fn invite_first(city: &CityFile) -> anyhow::Result<Option<String>> {
-    match invite(
-        identity::connect_to_city(city)?,
-        "",
-        OperatorRole::Administrator,
-    )
-    .await
-    {
+    let identity = connection::to_service(city, Service::Identity)?;
+    match invite(identity, "", OperatorRole::Administrator).await {
         Ok(invited) => Ok(Some(link(city.address(), &invited))),
         Err(status) if status.code() == Code::FailedPrecondition => Ok(None),
         Err(status) => bail!("identity: {}", status.message()),

@@ -2,14 +2,17 @@
 
 use std::process::ExitCode;
 
-use anyhow::{Context as _, bail};
+use anyhow::bail;
 use hexcab_stack::{
     folder::CityFile,
     sign_in::{Role, SignIn, request_token},
     terminal,
 };
 
-use crate::cli::{TokenArguments, TokenRole};
+use crate::{
+    cli::{TokenArguments, TokenRole},
+    command::connection,
+};
 
 /// Prints the token to stdout, and its owner to stderr.
 ///
@@ -51,8 +54,7 @@ fn service(arguments: &TokenArguments) -> anyhow::Result<ExitCode> {
         );
     }
     let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
-    let token = std::fs::read_to_string(&city.service_token_file)
-        .with_context(|| format!("cannot read {}", city.service_token_file.display()))?;
-    println!("{}", token.trim());
+    let token = connection::read_token(&city.service_token_file)?;
+    println!("{token}");
     Ok(ExitCode::SUCCESS)
 }

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
 use hexcab_cities::build;
 use hexcab_stack::terminal;
 
@@ -13,12 +13,6 @@ use crate::{cli::BuildArguments, command::city::city_for_data};
 /// # Errors
 /// Fails when the data cannot be read or the profile cannot be written.
 pub fn run(arguments: &BuildArguments) -> anyhow::Result<ExitCode> {
-    if !arguments.data.is_dir() {
-        bail!(
-            "--data {}: this directory does not exist",
-            arguments.data.display()
-        );
-    }
     let city = city_for_data(
         arguments.city.as_deref(),
         std::slice::from_ref(&arguments.data),

@@ -17,10 +17,7 @@ use hexcab_chassis::ClockConfig;
 use hexcab_cities::Profile;
 use hexcab_simulator::config::CityDuration;
 use hexcab_stack::{
-    Options, Stack,
-    load::{self, Load},
-    open_files, rules,
-    stop::Stop,
+    Options, Stack, load::Load, open_files, rules, settings::settings_for_accounts, stop::Stop,
     terminal,
 };
 use hexcab_verify::{CheckResult, Databases, funnel, rides, summary};
@@ -29,7 +26,7 @@ use super::{next_steps, result, settle::settle};
 use crate::{
     cli::{EveningArguments, UpArguments},
     command::{self, up},
-    report::{Report, SCHEMA, simulated},
+    report::{Report, SCHEMA, simulated, write_json},
 };
 
 /// Default speed of the city's clock, in city seconds per real second.
@@ -51,10 +48,12 @@ pub async fn run(arguments: EveningArguments, stop: Stop) -> anyhow::Result<Exit
     let started = Instant::now();
     let speed = arguments.up.speed.unwrap_or(DEFAULT_SPEED);
     let needed = || open_files::gateways_needed(arguments.drivers.unwrap_or_default());
-    let gateways = arguments.gateways.unwrap_or_else(needed);
-    let options = city_options(&arguments.up, speed)?;
+    let options = Options {
+        gateways: arguments.gateways.unwrap_or_else(needed),
+        ..city_options(&arguments.up, speed)?
+    };
     let from = local_start(&options)?;
-    let stack = Stack::start_with_gateways(options, gateways, &stop).await?;
+    let stack = Stack::start(options, &stop).await?;
     let result = evening(&arguments, &stack, &from, speed, started, &stop).await;
     if arguments.stay && result.is_ok() && !stop.is_cancelled() {
         stack.fix_clock()?;
@@ -101,7 +100,7 @@ pub fn city_options(arguments: &UpArguments, speed: f64) -> anyhow::Result<Optio
     Ok(Options {
         clock: ClockConfig::starting_now(start, speed)?,
         // The user's own settings come last, so that they count.
-        settings: [load::settings_for_accounts(), options.settings].concat(),
+        settings: [settings_for_accounts(), options.settings].concat(),
         keeps_pace: true,
         ..options
     })
@@ -114,7 +113,7 @@ pub fn city_options(arguments: &UpArguments, speed: f64) -> anyhow::Result<Optio
 pub fn local_start(options: &Options) -> anyhow::Result<String> {
     let city = rules::load(&options.city, options.dir.as_deref())?.city;
     let from = options.from.context("an evening has a start time")?;
-    let local = from.with_timezone(&city.calendar());
+    let local = from.with_timezone(&city.time_zone);
     Ok(local.format("%Y-%m-%dT%H:%M:%S").to_string())
 }
 
@@ -216,7 +215,7 @@ async fn check(
     };
     print(&report, &results);
     if let Some(file) = &arguments.report {
-        report.write(file)?;
+        write_json(file, &report)?;
         terminal::step(format_args!("wrote the report to {}", file.display()));
     }
     if !arguments.stay {

@@ -21,12 +21,6 @@ use crate::{
 /// # Errors
 /// Fails when the data cannot be read, a day is not complete, or the file cannot be written.
 pub fn run(arguments: &ForecastArguments) -> anyhow::Result<ExitCode> {
-    if let Some(missing) = arguments.data.iter().find(|folder| !folder.is_dir()) {
-        bail!(
-            "--data {}: this directory does not exist",
-            missing.display()
-        );
-    }
     let city = city_for_data(arguments.city.as_deref(), &arguments.data)?;
     let from = arguments.from.as_deref();
     let mut clock_start = day_of(

@@ -9,8 +9,7 @@ use std::{
 
 use anyhow::Context as _;
 use hexcab_import::{
-    ImportProgress, ImportRequest, first_rules, import_with_region, recording::Reading,
-    streets::Times,
+    ImportProgress, ImportRequest, first_rules, import, recording::Reading, streets::Times,
 };
 use hexcab_stack::terminal;
 
@@ -41,15 +40,14 @@ pub fn run(arguments: ImportArguments) -> anyhow::Result<ExitCode> {
             dates: arguments.dates,
         },
         area: arguments.bbox,
+        region_km: arguments.region_km,
         time_zone: arguments.time_zone,
         currency: arguments.currency,
         times: Times::default(),
         out: arguments.out,
     };
     let mut progress = Progress::new();
-    let summary = import_with_region(&request, arguments.region_km, &mut |told| {
-        progress.tell(told)
-    })?;
+    let summary = import(&request, &mut |told| progress.tell(told))?;
     print!("{summary}");
     Ok(ExitCode::SUCCESS)
 }

@@ -71,17 +71,13 @@ pub fn run(arguments: &LearnArguments) -> anyhow::Result<ExitCode> {
 /// The city of a data folder, which must have a street graph.
 pub(super) fn city_with_streets(arguments: &LearnArguments) -> anyhow::Result<City> {
     let data = &arguments.data;
-    ensure!(
-        data.is_dir(),
-        "--data {}: this directory does not exist",
-        data.display()
-    );
+    let city = city_for_data(arguments.city.as_deref(), std::slice::from_ref(data))?;
     ensure!(
         RoadGraph::is_in(data),
         "--data {}: this directory has no street graph; `hexcab city import` creates one from a map",
         data.display()
     );
-    city_for_data(arguments.city.as_deref(), std::slice::from_ref(data))
+    Ok(city)
 }
 
 fn newest_rides(data: &Path, city: &City) -> anyhow::Result<Vec<FinishedRide>> {

@@ -1,7 +1,6 @@
 //! The commands that are suggested at the end of an evening.
 
 use anyhow::Context as _;
-use hexcab_cities::City;
 use hexcab_stack::{
     folder::CityFile,
     services,
@@ -51,9 +50,11 @@ pub async fn ready_lines(city: &CityFile) -> anyhow::Result<String> {
         },
     )
     .await?;
-    let rules = City::load(&city.city)
-        .with_context(|| format!("cannot read the rules of {}", city.city))?;
-    let quote = Places::inside(&rules.area).quote_request(&rules.id);
+    let rules = city.rules()?;
+    let quote = Places::inside(&rules.area)
+        .quote_request(&rules.id)
+        .json
+        .unwrap_or_default();
     let gateway = &city.gateway;
     let token = &signed.token;
     let trip = city

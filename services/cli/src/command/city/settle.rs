@@ -13,7 +13,7 @@ use anyhow::Context as _;
 use hexcab_chassis::Clock;
 use hexcab_stack::{folder::CityFile, outboxes, terminal};
 use hexcab_types::Timestamp;
-use hexcab_verify::{CheckResult, Databases, across, run_checks_until_settled, violations};
+use hexcab_verify::{CheckResult, Databases, across, run_checks, violations};
 use tokio::time::Instant;
 
 /// Time without progress after which events are published again.
@@ -31,14 +31,14 @@ pub async fn settle(
     clock: &Clock,
     timeout: Duration,
 ) -> anyhow::Result<Vec<CheckResult>> {
-    let mut results = run_checks_until_settled(databases, clock, Duration::ZERO).await?;
+    let mut results = run_checks(databases, clock, Duration::ZERO, |_, _| {}).await?;
     let mut deliveries = Deliveries::new(undelivered(&results));
     let mut deadline = Instant::now() + timeout;
     // With a short timeout the steps are shorter too, so that there is time to publish events
     // again.
     let step = NO_PROGRESS_TIME.min(timeout / 2);
     while violations(&results) > 0 && Instant::now() < deadline {
-        results = run_checks_until_settled(databases, clock, step).await?;
+        results = run_checks(databases, clock, step, |_, _| {}).await?;
         if deliveries.need_republishing(undelivered(&results)) {
             republish(databases, city, undelivered(&results)).await?;
             deadline = Instant::now() + timeout;

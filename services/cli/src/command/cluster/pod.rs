@@ -95,7 +95,7 @@ mod tests {
 
     use hexcab_chassis::{App, GrpcServer, Readiness, ServerConfig, Tasks};
     use hexcab_proto::FILE_DESCRIPTOR_SET;
-    use hexcab_stack::keys::Keys;
+    use hexcab_stack::folder::keys::Keys;
     use hexcab_testkit::{ReservedPort, eventually};
 
     use super::*;

@@ -8,7 +8,7 @@ use std::{
 use anyhow::Context as _;
 use hexcab_chassis::Clock;
 use hexcab_gateway::app::monitoring::certificates::not_after_s;
-use hexcab_stack::options_file::OptionsFile;
+use hexcab_stack::fleet::options_file::OptionsFile;
 use reqwest::{Certificate, Client, StatusCode, Url, redirect::Policy, tls::TlsInfo};
 use tokio::net::{TcpStream, lookup_host};
 

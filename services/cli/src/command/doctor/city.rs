@@ -4,9 +4,11 @@ use std::process::Command;
 
 use hexcab_cities::City;
 use hexcab_stack::{
-    fleet,
+    fleet::{
+        self,
+        options_file::{OPTIONS_FILE, OptionsFile},
+    },
     folder::{self, CityFile},
-    options_file::{OPTIONS_FILE, OptionsFile},
 };
 
 use super::{finding::Finding, machine, postgres, stuck, time_zone};

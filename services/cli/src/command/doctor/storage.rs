@@ -9,7 +9,7 @@ use std::{
 use chrono::TimeDelta;
 use hexcab_chassis::Clock;
 use hexcab_pg::embedded::Binaries;
-use hexcab_stack::{disk::free_bytes, options_file::OPTIONS_FILE};
+use hexcab_stack::{disk::free_bytes, fleet::options_file::OPTIONS_FILE};
 use hexcab_types::Timestamp;
 
 use super::{finding::Finding, machine::gib};

@@ -10,7 +10,7 @@ use hexcab_evaluate::{Evaluation, Evaluator, Figures, Report, earnings::Earnings
 use serde::Serialize;
 
 use super::{Progress, earnings, evaluation, questions::date_of_prices};
-use crate::cli::EvaluateArguments;
+use crate::{cli::EvaluateArguments, report::write_json};
 
 /// The results on the same requests and cabs.
 #[derive(Serialize)]
@@ -36,14 +36,14 @@ pub fn compare(
     let mut run = |evaluator: &Evaluator, rules: &str| {
         let mut evaluation = with_rules(arguments, &evaluator.city);
         evaluation.prices_on = Some(prices_on);
-        let report = evaluator.run_with_earnings(&evaluation, &mut |text| {
+        let report = evaluator.run(&evaluation, &mut |text| {
             progress.show(&format!("{rules}: {text}"))
         });
         report.with_context(|| format!("with the rules {rules} the change"))
     };
-    let (before, earned_before) = run(&evaluator, "before")?;
+    let before = run(&evaluator, "before")?;
     evaluator.city = changed;
-    let (after, earned_after) = run(&evaluator, "after")?;
+    let after = run(&evaluator, "after")?;
     progress.end();
     if let [Some(before), Some(after)] = [&before, &after].map(|report| report.lines.first()) {
         println!(
@@ -52,14 +52,12 @@ pub fn compare(
                 &evaluator.city,
                 &before.figures,
                 &after.figures,
-                [earned_before[0], earned_after[0]]
+                [before.earnings, after.earnings]
             )
         );
     }
     if let Some(json) = &arguments.json {
-        let comparison = serde_json::to_string_pretty(&Comparison { before, after })?;
-        std::fs::write(json, comparison + "\n")
-            .with_context(|| format!("cannot write {}", json.display()))?;
+        write_json(json, &Comparison { before, after })?;
     }
     Ok(ExitCode::SUCCESS)
 }

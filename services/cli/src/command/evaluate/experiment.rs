@@ -15,6 +15,7 @@ use hexcab_stack::terminal;
 
 use crate::{
     cli::{Arms, ExperimentArguments},
+    report::write_json,
     table::aligned,
 };
 
@@ -97,9 +98,7 @@ fn analyse_and_print(
     let analysis = analyse(&blocks, AnalysisSettings::default());
     print(&analysis);
     if let Some(file) = json {
-        let text = serde_json::to_string_pretty(&analysis)?;
-        std::fs::write(file, text + "\n")
-            .with_context(|| format!("cannot write {}", file.display()))?;
+        write_json(file, &analysis)?;
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -9,7 +9,6 @@ mod tariff;
 
 use std::{num::NonZero, process::ExitCode};
 
-use anyhow::bail;
 use chrono::NaiveDate;
 use comfy_table::Table;
 use hexcab_chassis::Clock;
@@ -61,12 +60,6 @@ pub fn date_of_prices(cities: &[&City]) -> NaiveDate {
 
 /// The city whose rules apply.
 fn city(arguments: &RecordingArguments) -> anyhow::Result<City> {
-    if let Some(missing) = arguments.data.iter().find(|folder| !folder.is_dir()) {
-        bail!(
-            "--data {}: this directory does not exist",
-            missing.display()
-        );
-    }
     city_for_data(arguments.city.as_deref(), &arguments.data)
 }
 

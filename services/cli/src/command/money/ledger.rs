@@ -6,10 +6,9 @@
 use std::{collections::BTreeMap, process::ExitCode};
 
 use anyhow::{Context as _, bail};
-use chrono_tz::Tz;
 use comfy_table::Table;
 use hexcab_chassis::client::Channel;
-use hexcab_cities::{City, TzExt as _};
+use hexcab_cities::{City, Tz};
 use hexcab_proto::{
     common::v1 as common,
     convert,
@@ -18,13 +17,14 @@ use hexcab_proto::{
         StatementKind, StatementLine, payment_service_client::PaymentServiceClient,
     },
 };
-use hexcab_stack::folder::CityFile;
+use hexcab_stack::{folder::CityFile, services::Service};
 use hexcab_types::{Currency, DriverId, Money, Timestamp, id::CustomerId};
 use serde_json::{Value, json};
 
-use super::payment;
+use super::refused;
 use crate::{
     cli::{LedgerArguments, LedgerCommand},
+    command::connection,
     local_time,
 };
 
@@ -37,18 +37,17 @@ mod post;
 /// Fails when no city is running, or when payment does not answer or refuses the request.
 pub async fn run(arguments: LedgerArguments) -> anyhow::Result<ExitCode> {
     let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
-    let channel = payment::channel(&city)?;
+    let channel = connection::to_service(&city, Service::Payment)?;
     match arguments.command {
         LedgerCommand::Balance { all } => {
             balance(PaymentServiceClient::new(channel), all, arguments.json).await
         }
         LedgerCommand::Post(transfer) => {
-            post::run(channel, &city.city, transfer, arguments.json).await?;
+            post::run(channel, city.rules()?.currency, transfer, arguments.json).await?;
             Ok(ExitCode::SUCCESS)
         }
         LedgerCommand::Statement { account, from, to } => {
-            let rules = City::load(&city.city)
-                .with_context(|| format!("cannot read the rules of {}", city.city))?;
+            let rules = city.rules()?;
             let period = Period::parse(&rules, from.as_deref(), to.as_deref())?;
             let statements = match Holder::parse(&account)? {
                 Holder::Driver(driver) => driver_statements(channel, driver, period).await?,
@@ -76,7 +75,7 @@ async fn balance(
         .max_decoding_message_size(usize::MAX)
         .get_trial_balance(request)
         .await
-        .map_err(payment::refused)?;
+        .map_err(refused)?;
     let accounts = read(&response.into_inner().accounts)?;
     let totals = totals(&accounts)?;
     if json {
@@ -198,7 +197,7 @@ async fn driver_statements(
     let response = PaymentServiceClient::new(channel)
         .get_driver_statement(request)
         .await
-        .map_err(payment::refused)?
+        .map_err(refused)?
         .into_inner();
     response.statements.iter().map(Statement::parse).collect()
 }
@@ -269,7 +268,7 @@ impl Statement {
         for line in &self.lines {
             table.add_row([
                 line.at
-                    .with_timezone(&time_zone.calendar())
+                    .with_timezone(&time_zone)
                     .format("%Y-%m-%d %H:%M:%S")
                     .to_string(),
                 line.what.to_owned(),

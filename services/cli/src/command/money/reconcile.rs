@@ -16,11 +16,14 @@ use hexcab_proto::{
         RunReconciliationRequest, reconciliation_service_client::ReconciliationServiceClient,
     },
 };
-use hexcab_stack::folder::CityFile;
+use hexcab_stack::{folder::CityFile, services::Service};
 use uuid::Uuid;
 
-use super::payment;
-use crate::cli::{ReconcileArguments, ReconcileCommand};
+use super::refused;
+use crate::{
+    cli::{ReconcileArguments, ReconcileCommand},
+    command::connection,
+};
 
 /// Number of mismatches per page.
 const PAGE: i32 = 200;
@@ -31,7 +34,8 @@ const PAGE: i32 = 200;
 /// Fails when no city is running, or when payment does not answer or refuses the request.
 pub async fn run(arguments: ReconcileArguments) -> anyhow::Result<ExitCode> {
     let (_, city) = CityFile::find(arguments.city.dir.as_deref())?;
-    let mut payment = ReconciliationServiceClient::new(payment::channel(&city)?);
+    let mut payment =
+        ReconciliationServiceClient::new(connection::to_service(&city, Service::Payment)?);
     match arguments.command {
         None => {
             let run = compare(&mut payment).await?;
@@ -65,7 +69,7 @@ pub async fn run(arguments: ReconcileArguments) -> anyhow::Result<ExitCode> {
             let adopted = payment
                 .adopt_refund(request)
                 .await
-                .map_err(payment::refused)?
+                .map_err(refused)?
                 .into_inner();
             print_resolved(adopted.mismatch)
         }
@@ -83,7 +87,7 @@ pub async fn run(arguments: ReconcileArguments) -> anyhow::Result<ExitCode> {
             let resolved = payment
                 .resolve_mismatch(request)
                 .await
-                .map_err(payment::refused)?
+                .map_err(refused)?
                 .into_inner();
             print_resolved(resolved.mismatch)
         }
@@ -104,7 +108,7 @@ async fn compare(
     let started = payment
         .run_reconciliation(RunReconciliationRequest { request_id })
         .await
-        .map_err(payment::refused)?;
+        .map_err(refused)?;
     let mut run = started.into_inner().reconciliation;
     loop {
         let current = run.context("the response of payment contains no reconciliation")?;
@@ -116,7 +120,7 @@ async fn compare(
         let response = payment
             .get_reconciliation(GetReconciliationRequest { name })
             .await
-            .map_err(payment::refused)?;
+            .map_err(refused)?;
         run = response.into_inner().reconciliation;
     }
 }
@@ -141,7 +145,7 @@ async fn list(
         let page = payment
             .list_mismatches(request)
             .await
-            .map_err(payment::refused)?
+            .map_err(refused)?
             .into_inner();
         found.extend(page.mismatches);
         page_token = page.next_page_token;

@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::Context as _;
 use hexcab_cities::city::CITY_FILE;
-use hexcab_stack::{options_file::OPTIONS_FILE, terminal};
+use hexcab_stack::{fleet::options_file::OPTIONS_FILE, terminal};
 use hexcab_types::Timestamp;
 
 use super::plan::Plan;

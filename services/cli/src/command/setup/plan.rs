@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use hexcab_cities::Company;
 use hexcab_stack::{
-    options_file::{OPTIONS_FILE, OptionsFile},
+    fleet::options_file::{OPTIONS_FILE, OptionsFile},
     settings::ServiceSetting,
 };
 

@@ -9,7 +9,10 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use hexcab_cities::{City, Company, city::CITY_FILE};
-use hexcab_stack::{Stores, fleet, options_file::OptionsFile};
+use hexcab_stack::{
+    Stores,
+    fleet::{self, options_file::OptionsFile},
+};
 
 use super::{
     dialogue::{Dialogue, Question},

@@ -3,8 +3,8 @@
 use std::{fs, os::unix::fs::MetadataExt as _, path::Path};
 
 use clap::Parser as _;
-use hexcab_cities::City;
-use hexcab_stack::{Stores, options_file::OptionsFile};
+use hexcab_cities::{City, Tz};
+use hexcab_stack::{Stores, fleet::options_file::OptionsFile};
 use hexcab_types::Timestamp;
 use tempfile::TempDir;
 
@@ -139,7 +139,7 @@ fn wrong_answers_are_asked_again_and_the_company_stays_text() {
     machine.install(&plan);
     let city = machine.city();
     assert_eq!(city.id.as_str(), "krems_an_der_donau");
-    assert_eq!(city.time_zone, chrono_tz::Europe::Vienna);
+    assert_eq!(city.time_zone, Tz::named("Europe/Vienna"));
     assert_eq!(city.company.name, company);
     assert_eq!(city.company.address, ["Ring 1", "3500 Krems"]);
     let options = machine.options();

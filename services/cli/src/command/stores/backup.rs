@@ -6,8 +6,8 @@ use anyhow::Context as _;
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_pg::embedded::Postgres;
 use hexcab_stack::{
+    fleet::options_file::OptionsFile,
     folder::{self, CityFile},
-    options_file::OptionsFile,
     stop::Stop,
     terminal,
 };

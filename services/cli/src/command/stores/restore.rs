@@ -311,18 +311,7 @@ fn start_command(dir: &Path, rules: Option<&Path>, city: &CityStart) -> anyhow::
         options.drain(at..at + 2);
     }
     words.extend(options);
-    let quoted: Vec<String> = words.iter().map(|word| quoted(word)).collect();
-    Ok(quoted.join(" "))
-}
-
-/// Quotes a word for a shell if necessary.
-fn quoted(word: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,+@%".contains(c);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
+    Ok(shlex::try_join(words.iter().map(String::as_str))?)
 }
 
 #[cfg(test)]

@@ -6,7 +6,11 @@
 use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
-use hexcab_stack::{fleet, folder::CityFile, options_file::OptionsFile, rules, terminal};
+use hexcab_stack::{
+    fleet::{self, options_file::OptionsFile},
+    folder::CityFile,
+    rules, terminal,
+};
 
 use crate::{
     backup::manifest,

@@ -12,11 +12,11 @@ use std::{
 };
 
 use anyhow::Context as _;
-use hexcab_bus::{
-    dlq::{self, DeadLetters},
-    topic,
+use hexcab_bus::dlq;
+use hexcab_events::{
+    dead_letters,
+    kafka::{Record, Writer},
 };
-use hexcab_events::kafka::{Record, Writer, read_all};
 use hexcab_stack::{folder::CityFile, private_file, terminal};
 use serde::{Deserialize, Serialize};
 
@@ -83,8 +83,7 @@ impl LetterFile {
     }
 
     async fn open_letters(&self) -> anyhow::Result<Vec<Record>> {
-        let topics = topic::ALL.map(topic::dead_letters).to_vec();
-        Ok(DeadLetters::new(read_all(&self.brokers, topics).await?).open)
+        Ok(dead_letters::read(&self.brokers).await?.open)
     }
 
     fn read_file(&self) -> anyhow::Result<Vec<Record>> {

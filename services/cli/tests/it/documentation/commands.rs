@@ -1,7 +1,7 @@
 //! Generates the reference of the command line from its parser.
 
-use clap::{Arg, Command};
-use hexcab_cli::cli;
+use clap::{Arg, Command, CommandFactory as _};
+use hexcab_cli::Cli;
 use hexcab_fixtures::generated::{assert_current, row};
 
 /// Help is plain text, in which Markdown would take these characters for markup.
@@ -63,7 +63,7 @@ fn subcommands(command: &Command, level: &str) -> String {
 
 #[test]
 fn the_reference_describes_every_command() {
-    let mut hexcab = cli::definition();
+    let mut hexcab = Cli::command();
     hexcab.build();
     assert_current("docs/reference/cli.md", &subcommands(&hexcab, "##"));
 }

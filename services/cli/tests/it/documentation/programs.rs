@@ -3,8 +3,11 @@
 
 use std::{fs, iter::once};
 
-use clap::error::{ContextKind, ContextValue, ErrorKind};
-use hexcab_cli::cli;
+use clap::{
+    CommandFactory as _,
+    error::{ContextKind, ContextValue, ErrorKind},
+};
+use hexcab_cli::Cli;
 use hexcab_testkit::documentation::{Call, ID, repository};
 
 /// Programs whose commands no test checks, with the reason.
@@ -110,7 +113,7 @@ fn hexcab(arguments: &[&str], is_mention: bool) -> Result<(), String> {
             _ => word.replace("{uuid}", ID),
         }
     });
-    let Err(error) = cli::definition().try_get_matches_from(once("hexcab".to_owned()).chain(words))
+    let Err(error) = Cli::command().try_get_matches_from(once("hexcab".to_owned()).chain(words))
     else {
         return Ok(());
     };

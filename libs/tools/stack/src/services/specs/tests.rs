@@ -23,6 +23,7 @@ fn configuration(public_url: Option<&str>, settings: &[&str]) -> BTreeMap<String
         kafka_password: None,
         stores: Stores::Embedded,
         otlp: String::new(),
+        otlp_token: public_url.map(|_| "token".to_owned()),
         lines: false,
         clock: "system".to_owned(),
         faults: false,
@@ -63,6 +64,10 @@ fn a_city_with_a_public_address_pretends_nothing() {
     for (key, expected) in [
         ("gateway.TAKES_CARDS", "false"),
         ("gateway.HTTP__PROXIES", "1"),
+        (
+            "trip.OTEL_EXPORTER_OTLP_HEADERS",
+            "authorization=Bearer%20token",
+        ),
         ("payment.TRIAL", "false"),
         ("pricing.TRIAL", "false"),
         ("notification.PUBLIC_URL", URL),

@@ -92,24 +92,11 @@ impl Installed {
         &self.jars
     }
 
-    /// Like [`Self::node`], without a password and without waiting for the disk.
-    ///
-    /// # Errors
-    /// Fails when the folder cannot be prepared.
-    pub fn child(&self, home: &Path, ports: Ports, log: &Path) -> anyhow::Result<Child> {
-        let node = Node {
-            ports,
-            password: None,
-            durability: Durability::Test,
-        };
-        self.node(home, &node, log)
-    }
-
     /// Prepares Kafka without starting it. `home` is its folder.
     ///
     /// # Errors
     /// Fails when the folder cannot be prepared.
-    pub fn node(&self, home: &Path, node: &Node, log: &Path) -> anyhow::Result<Child> {
+    pub fn child(&self, home: &Path, node: &Node, log: &Path) -> anyhow::Result<Child> {
         let home = KafkaFolder::create(home, node)?;
         let mut arguments = Vec::new();
         for argument in self.java_arguments(&home, "kafka.Kafka") {
@@ -149,16 +136,10 @@ impl Installed {
     }
 }
 
-/// The ports on 127.0.0.1.
-#[derive(Debug, Clone, Copy)]
-pub struct Ports {
-    pub clients: u16,
-    pub controller: u16,
-}
-
-/// What differs between the Kafka nodes of two cities.
+/// What differs between the Kafka nodes of two cities. The ports are on 127.0.0.1.
 pub struct Node {
-    pub ports: Ports,
+    pub client_port: u16,
+    pub controller_port: u16,
     /// The password of [`USER`] on both ports: letters and digits.
     pub password: Option<String>,
     pub durability: Durability,
@@ -222,10 +203,8 @@ impl KafkaFolder {
 }
 
 fn settings(node: &Node, data: &Path) -> anyhow::Result<String> {
-    let Ports {
-        clients,
-        controller,
-    } = node.ports;
+    let clients = node.client_port;
+    let controller = node.controller_port;
     let data = data.to_str().context(
         "the path of Kafka's directory is not valid UTF-8; choose another directory with --dir",
     )?;
@@ -346,10 +325,8 @@ mod tests {
     fn the_settings_contain_the_citys_ports_and_folder() {
         let dir = tempfile::tempdir().unwrap();
         let node = Node {
-            ports: Ports {
-                clients: 17_001,
-                controller: 17_002,
-            },
+            client_port: 17_001,
+            controller_port: 17_002,
             password: None,
             durability: Durability::Durable,
         };

@@ -224,17 +224,7 @@ fn topic_of(name: &str, partitions: i32, replicas: i32) -> NewTopic<'_> {
 
 #[cfg(test)]
 mod tests {
-    use hexcab_chassis::Tasks;
-    use rdkafka::admin::TopicResult;
-
-    use super::{
-        super::{
-            Kafka, Topics,
-            local::{Installed, Ports},
-        },
-        *,
-    };
-    use crate::process::Process as _;
+    use super::*;
 
     #[test]
     fn two_of_three_replicas_must_store_an_event() {
@@ -317,114 +307,5 @@ mod tests {
                 .unwrap_err();
             assert_eq!(began.elapsed().as_secs(), timeout.as_secs());
         }
-    }
-
-    async fn settings(admin: &AdminClient<DefaultClientContext>, topic: &str) -> Vec<String> {
-        let resource = ResourceSpecifier::Topic(topic);
-        let options = AdminOptions::new();
-        let described = admin
-            .describe_configs([&resource], &options)
-            .await
-            .unwrap()
-            .into_iter()
-            .next()
-            .unwrap()
-            .unwrap();
-        let mut own: Vec<String> = described
-            .entries
-            .into_iter()
-            .filter(|entry| entry.source == ConfigSource::DynamicTopic)
-            .map(|entry| format!("{}={}", entry.name, entry.value.unwrap_or_default()))
-            .collect();
-        own.sort_unstable();
-        own
-    }
-
-    /// The test is skipped with a message when Apache Kafka is not installed (`./dev setup local`).
-    #[tokio::test]
-    async fn existing_topics_for_dead_letters_keep_them_too() {
-        let installed = match Installed::find() {
-            Ok(installed) => installed,
-            Err(missing) => return hexcab_fixtures::skip(format_args!("{missing:#}")),
-        };
-        let folder = tempfile::tempdir().unwrap();
-        let mut reserved = crate::machine::ports::Ports::default();
-        let ports = Ports {
-            clients: reserved.take(None).unwrap(),
-            controller: reserved.take(None).unwrap(),
-        };
-        let log = folder.path().join("kafka.log");
-        let child = installed.child(&folder.path().join("kafka"), ports, &log);
-        let tasks = Tasks::new();
-        let address = format!("127.0.0.1:{}", ports.clients);
-
-        let kafka = Kafka::start(
-            child.unwrap(),
-            Topics::CreatedByLauncher,
-            address.clone(),
-            log.clone(),
-            &tasks,
-        );
-        let config = BusConfig {
-            brokers: address,
-            ..BusConfig::default()
-        };
-        let admin: AdminClient<DefaultClientContext> = config.client().create().unwrap();
-        let [old, chosen] = [topic::TRIP, topic::PAYMENT].map(topic::dead_letters);
-        let one = |name| NewTopic::new(name, 1, TopicReplication::Fixed(1));
-        let by_earlier_version = [
-            one(&old).set("min.insync.replicas", "1"),
-            one(&chosen).set(RETENTION, "-1"),
-        ];
-        // On a busy machine, the JVM needs as long as a whole city to start.
-        let expected = || {
-            format!(
-                "Kafka starts; its log:\n{}",
-                std::fs::read_to_string(&log).unwrap_or_default()
-            )
-        };
-        hexcab_testkit::within(Duration::from_secs(900), expected, async || {
-            let options = AdminOptions::new();
-            let created = admin.create_topics(&by_earlier_version, &options).await;
-            let exists = |result: &TopicResult| {
-                matches!(
-                    result,
-                    Ok(_) | Err((_, RDKafkaErrorCode::TopicAlreadyExists))
-                )
-            };
-            created
-                .is_ok_and(|all| all.iter().all(exists))
-                .then_some(())
-        })
-        .await;
-        for _ in 0..2 {
-            create_missing(&config, NewTopics::LOCAL).await.unwrap();
-            let kept = format!("{RETENTION}={DEAD_LETTERS_KEPT_MS}");
-            let expected = ["min.insync.replicas=1".to_owned(), kept];
-            // A broker learns from the controller that settings have changed.
-            hexcab_testkit::eventually(async || {
-                (settings(&admin, &old).await == expected).then_some(())
-            })
-            .await;
-            assert_eq!(settings(&admin, &chosen).await, ["retention.ms=-1"]);
-        }
-        let north = BusConfig {
-            prefix: "north".parse().unwrap(),
-            ..config
-        };
-        let as_many_as_brokers = NewTopics {
-            replicas: None,
-            ..NewTopics::LOCAL
-        };
-        create_missing(&north, as_many_as_brokers).await.unwrap();
-        let options = AdminOptions::new();
-        let again = [one("north.hexcab.identity.v1.dlq")];
-        let created = admin.create_topics(&again, &options).await.unwrap();
-        assert!(matches!(
-            created[..],
-            [Err((_, RDKafkaErrorCode::TopicAlreadyExists))]
-        ));
-        kafka.child().stop().await;
-        tasks.stop(Duration::from_secs(5)).await;
     }
 }

@@ -16,8 +16,7 @@ use hexcab_proto::{
 };
 use hexcab_types::{Currency, Money, Timestamp, id::CustomerId};
 
-use super::{Line, Period, Statement, money};
-use crate::command::money::payment::refused;
+use super::{Line, Period, Statement, money, refused};
 
 /// A change of what a customer owes. Like in the ledger, a debt is negative.
 struct Entry {

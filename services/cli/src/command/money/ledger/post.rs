@@ -2,7 +2,6 @@
 
 use anyhow::Context as _;
 use hexcab_chassis::client::Channel;
-use hexcab_cities::City;
 use hexcab_proto::payment::v1::{
     PostTransferRequest, payment_service_client::PaymentServiceClient,
 };
@@ -11,20 +10,19 @@ use serde_json::json;
 use tonic::Code;
 use uuid::Uuid;
 
-use super::payment;
+use super::refused;
 use crate::cli::PostArguments;
 
 pub async fn run(
     channel: Channel,
-    city: &str,
+    currency: Currency,
     transfer: PostArguments,
     json: bool,
 ) -> anyhow::Result<()> {
-    let rules = City::load(city).with_context(|| format!("cannot read the rules of {city}"))?;
-    let amount = parse_amount(&transfer.amount, rules.currency).with_context(|| {
+    let amount = parse_amount(&transfer.amount, currency).with_context(|| {
         format!(
             "{:?} is no amount in {}; use a point for decimals, and no other separator",
-            transfer.amount, rules.currency
+            transfer.amount, currency
         )
     })?;
     let id = transfer.id.unwrap_or_else(Uuid::now_v7);
@@ -45,11 +43,11 @@ pub async fn run(
             transfer.debit, transfer.credit
         ),
         Err(status) if status.code() == Code::InvalidArgument => {
-            return Err(payment::refused(status));
+            return Err(refused(status));
         }
         Err(status) => {
             let remedy = format!("the transfer may have been posted; retry with --id {id}");
-            return Err(payment::refused(status).context(remedy));
+            return Err(refused(status).context(remedy));
         }
     }
     Ok(())

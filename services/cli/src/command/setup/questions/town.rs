@@ -6,10 +6,9 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
-use chrono_tz::Tz;
-use hexcab_cities::{BUILT_IN, City, city::CITY_FILE};
+use hexcab_cities::{BUILT_IN, City, Tz, city::CITY_FILE};
 use hexcab_import::first_rules;
-use hexcab_stack::{folder::CHANGED_RULES, options_file::OptionsFile};
+use hexcab_stack::{fleet::options_file::OptionsFile, folder::CHANGED_RULES};
 
 use super::{Interview, Question};
 use crate::{
@@ -202,12 +201,12 @@ fn required(text: &str) -> anyhow::Result<String> {
 /// Also accepts the city alone, in any case: `vienna`.
 fn time_zone(text: &str) -> anyhow::Result<Tz> {
     let wanted = text.replace(' ', "_").to_lowercase();
-    chrono_tz::TZ_VARIANTS
-        .into_iter()
-        .find(|zone| {
-            let name = zone.name().to_lowercase();
+    Tz::names()
+        .find(|name| {
+            let name = name.to_lowercase();
             name == wanted || name.ends_with(&format!("/{wanted}"))
         })
+        .map(Tz::named)
         .with_context(|| {
             format!("{text:?} is not a time zone; write it like Europe/Berlin or America/Chicago")
         })
