@@ -1,12 +1,8 @@
-//! Converts between the position of a tile and its number in an archive. All tiles of lower zooms
-//! come first, and those of one zoom follow a Hilbert curve.
+//! The position of a tile.
 
-use std::ops::Range;
+use pmtiles::TileCoord;
 
 use crate::geometry::{Rectangle, Xy};
-
-/// With a higher zoom, the number after its last tile cannot be computed in 64 bits.
-pub(crate) const ZOOM_MAX: u8 = 30;
 
 /// The position of a tile. Columns (`x`) and rows (`y`) are counted from the north-west.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -39,79 +35,24 @@ impl TileId {
         }
     }
 
-    /// Returns `None` if the position is outside of the world.
+    /// The place of the tile in an archive: those of lower zooms come first, and those of one zoom
+    /// follow a Hilbert curve. Returns `None` if the position is outside of the world.
     pub fn number(self) -> Option<u64> {
-        let Self { zoom, mut x, mut y } = self;
-        if zoom > ZOOM_MAX || x >> zoom != 0 || y >> zoom != 0 {
-            return None;
+        Some(pmtiles::TileId::from(self.coordinates()?).value())
+    }
+
+    pub(crate) fn coordinates(self) -> Option<TileCoord> {
+        TileCoord::new(self.zoom, self.x, self.y).ok()
+    }
+}
+
+impl From<pmtiles::TileId> for TileId {
+    fn from(number: pmtiles::TileId) -> Self {
+        let coordinates = TileCoord::from(number);
+        Self {
+            zoom: coordinates.z(),
+            x: coordinates.x(),
+            y: coordinates.y(),
         }
-        let mut number = first_number(zoom);
-        for level in (0..zoom).rev() {
-            let side = 1_u32 << level;
-            let right = x & side != 0;
-            let below = y & side != 0;
-            let quarter = match (right, below) {
-                (false, false) => 0,
-                (false, true) => 1,
-                (true, true) => 2,
-                (true, false) => 3,
-            };
-            number += quarter << (2 * level);
-            (x, y) = rotate(side, x & (side - 1), y & (side - 1), quarter);
-        }
-        Some(number)
-    }
-
-    fn from_number(zoom: u8, number: u64) -> Self {
-        let on_curve = number - first_number(zoom);
-        let mut x = 0;
-        let mut y = 0;
-        for level in 0..zoom {
-            let side = 1_u32 << level;
-            let quarter = (on_curve >> (2 * level)) & 3;
-            (x, y) = rotate(side, x, y, quarter);
-            x += side * u32::from(matches!(quarter, 2 | 3));
-            y += side * u32::from(matches!(quarter, 1 | 2));
-        }
-        Self { zoom, x, y }
-    }
-}
-
-/// The curve is mirrored in its first and last quarter, so that its parts join. Mirroring twice
-/// changes nothing, so both directions use this function.
-const fn rotate(side: u32, x: u32, y: u32, quarter: u64) -> (u32, u32) {
-    match quarter {
-        0 => (y, x),
-        3 => (side - 1 - y, side - 1 - x),
-        _ => (x, y),
-    }
-}
-
-/// The sum of 4^z for all lower zooms.
-const fn first_number(zoom: u8) -> u64 {
-    ((1 << (2 * zoom)) - 1) / 3
-}
-
-/// Tiles of one zoom that have the same content. On the open sea there are millions.
-#[derive(Debug, Clone)]
-pub struct TileRun {
-    zoom: u8,
-    numbers: Range<u64>,
-}
-
-impl TileRun {
-    /// The part of `numbers` that belongs to this zoom, if there is any.
-    pub(crate) fn at_zoom(zoom: u8, numbers: Range<u64>) -> Option<Self> {
-        let start = numbers.start.max(first_number(zoom));
-        let end = numbers.end.min(first_number(zoom + 1));
-        (start < end).then_some(Self {
-            zoom,
-            numbers: start..end,
-        })
-    }
-
-    pub fn ids(self) -> impl Iterator<Item = TileId> {
-        self.numbers
-            .map(move |number| TileId::from_number(self.zoom, number))
     }
 }

@@ -1,32 +1,18 @@
-//! Tests of the reader with small maps that they write themselves.
+//! Tests of the reader and the writer with small maps.
 #![allow(clippy::unwrap_used, reason = "a test's helpers fail as the test does")]
 
-use std::io::Write as _;
+use std::{fs, path::Path};
 
-use flate2::{Compression, write::GzEncoder};
 use hexcab_basemap::{
-    Archive, BasemapError, PART_MAX_BYTES, Tile, TileId,
+    Archive, BasemapError, Tile, TileId,
     tile::{Feature, Layer},
 };
-use prost::{Message as _, encoding::encode_varint};
-use tempfile::NamedTempFile;
+use pmtiles::{PmTilesWriter, TileCoord, TileType};
 
-fn id(zoom: u8, x: u32, y: u32) -> TileId {
+const WORLD: TileId = id(0, 0, 0);
+
+const fn id(zoom: u8, x: u32, y: u32) -> TileId {
     TileId { zoom, x, y }
-}
-
-fn gzip(content: &[u8]) -> Vec<u8> {
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    encoder.write_all(content).unwrap();
-    encoder.finish().unwrap()
-}
-
-fn directory(numbers: &[u64]) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    for number in numbers {
-        encode_varint(*number, &mut bytes);
-    }
-    gzip(&bytes)
 }
 
 fn tile(layer: &str) -> Tile {
@@ -37,72 +23,23 @@ fn tile(layer: &str) -> Tile {
     Tile { layers }
 }
 
-/// A map whose leaf directory has one entry.
-struct Map {
-    max_zoom: u8,
-    first_tile: u64,
-    run_length: u64,
-    stored_offset: u64,
-    content: Vec<u8>,
-}
-
-impl Default for Map {
-    fn default() -> Self {
-        Self {
-            max_zoom: 1,
-            first_tile: 1,
-            run_length: 3,
-            stored_offset: 1,
-            content: tile("roads").encode_to_vec(),
-        }
-    }
-}
-
-impl Map {
-    fn bytes(&self) -> Vec<u8> {
-        let tile = gzip(&self.content);
-        let length = tile.len() as u64;
-        let leaf = directory(&[
-            1,
-            self.first_tile,
-            self.run_length,
-            length,
-            self.stored_offset,
-        ]);
-        let root = directory(&[1, 0, 0, leaf.len() as u64, 1]);
-        let mut header = b"PMTiles\x03".to_vec();
-        header.resize(127, 0);
-        let leaf_at = 127 + root.len();
-        for (at, value) in [
-            (8, 127),
-            (16, root.len()),
-            (40, leaf_at),
-            (56, leaf_at + leaf.len()),
-        ] {
-            header[at..at + 8].copy_from_slice(&(value as u64).to_le_bytes());
-        }
-        header[97..102].copy_from_slice(&[2, 2, 1, 0, self.max_zoom]);
-        [header, root, leaf, tile].concat()
-    }
-}
-
-fn open(bytes: &[u8]) -> Result<Archive, BasemapError> {
-    let mut file = NamedTempFile::new().unwrap();
-    file.write_all(bytes).unwrap();
-    Archive::open(file.path())
+/// Writes a map of the zooms 0 and 1, in which these tiles have the same content.
+fn write(path: &Path, ids: &[TileId]) {
+    let tiles = ids.iter().map(|id| Ok((*id, tile("roads"))));
+    hexcab_basemap::write(path, WORLD.bounds(), 0..=1, tiles).unwrap();
 }
 
 fn detailed_tiles(archive: &Archive) -> Result<Vec<TileId>, BasemapError> {
     let mut ids = Vec::new();
-    archive.for_each_detailed_tile(|_, run| ids.extend(run.ids()))?;
+    archive.for_each_detailed_tile(|_, run| ids.extend(run))?;
     Ok(ids)
 }
 
 /// Checks that the search for one tile and the walk over all tiles report the same problem.
 #[track_caller]
-fn assert_refused(bytes: &[u8], problem: &str) {
-    let one = open(bytes).and_then(|archive| archive.tile(id(1, 0, 0)).map(drop));
-    let all = open(bytes).and_then(|archive| detailed_tiles(&archive).map(drop));
+fn assert_refused(path: &Path, problem: &str) {
+    let one = Archive::open(path).and_then(|archive| archive.tile(WORLD).map(drop));
+    let all = Archive::open(path).and_then(|archive| detailed_tiles(&archive).map(drop));
     for result in [one, all] {
         let error = result.expect_err(problem).to_string();
         assert!(error.contains(problem), "{problem}: {error}");
@@ -111,115 +48,80 @@ fn assert_refused(bytes: &[u8], problem: &str) {
 }
 
 #[test]
-fn tiles_are_numbered_as_in_the_examples_of_the_specification() {
-    for (id, number) in [
-        (id(0, 0, 0), Some(0)),
-        (id(1, 0, 0), Some(1)),
-        (id(1, 0, 1), Some(2)),
-        (id(1, 1, 1), Some(3)),
-        (id(1, 1, 0), Some(4)),
-        (id(12, 3_423, 1_763), Some(19_078_479)),
-        (id(1, 2, 0), None),
-        (id(31, 0, 0), None),
-    ] {
-        assert_eq!(id.number(), number, "{id:?}");
+fn written_tiles_are_found_and_a_walk_visits_those_of_the_highest_zoom() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("map.pmtiles");
+    let present = [WORLD, id(1, 0, 0), id(1, 0, 1), id(1, 1, 0)];
+    write(&path, &present);
+    let archive = Archive::open(&path).unwrap();
+    assert!(archive.is_own());
+    for id in present {
+        assert_eq!(archive.tile(id).unwrap(), Some(tile("roads")));
     }
-}
-
-#[test]
-fn a_walk_visits_only_the_highest_zoom_and_goes_from_neighbour_to_neighbour() {
-    let map = Map {
-        max_zoom: 3,
-        run_length: u64::MAX,
-        ..Map::default()
-    };
-    let ids = detailed_tiles(&open(&map.bytes()).unwrap()).unwrap();
-    let numbers: Vec<u64> = ids.iter().filter_map(|id| id.number()).collect();
-    assert_eq!(numbers, Vec::from_iter(21..=84));
-    for pair in ids.windows(2) {
-        let distance = pair[0].x.abs_diff(pair[1].x) + pair[0].y.abs_diff(pair[1].y);
-        assert_eq!(distance, 1, "{pair:?}");
-    }
-}
-
-#[test]
-fn a_tile_is_found_through_its_directories() {
-    let archive = open(&Map::default().bytes()).unwrap();
-    for present in [id(1, 0, 0), id(1, 1, 1)] {
-        assert_eq!(archive.tile(present).unwrap(), Some(tile("roads")));
-    }
-    for absent in [id(1, 1, 0), id(0, 0, 0), id(0, 7, 0)] {
+    for absent in [id(1, 1, 1), id(0, 7, 0), id(200, 0, 0)] {
         assert_eq!(archive.tile(absent).unwrap(), None);
     }
+    assert_eq!(detailed_tiles(&archive).unwrap(), present[1..]);
+}
+
+/// Its root directory directly follows the header, which the writer of `pmtiles` does not do.
+#[test]
+fn the_map_of_san_francisco_is_read_completely() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../infra/cities/sf/basemap.pmtiles");
+    let archive = Archive::open(&path).unwrap();
+    assert!(archive.is_own());
+    assert!(detailed_tiles(&archive).unwrap().len() > 100);
 }
 
 #[test]
-fn the_first_entry_of_a_directory_cannot_follow_a_previous_one() {
-    let map = Map {
-        stored_offset: 0,
-        ..Map::default()
-    };
-    assert_refused(&map.bytes(), "a directory is damaged");
-}
-
-#[test]
-fn a_tile_can_have_16_mib_and_not_more() {
-    let with_size = |bytes: u64| {
-        // The layer and its name each have one byte for the field and four for the length.
-        let content = tile(&"x".repeat(bytes as usize - 10)).encode_to_vec();
-        assert_eq!(content.len() as u64, bytes);
-        let map = Map {
-            content,
-            ..Map::default()
-        };
-        map.bytes()
-    };
-    let largest = open(&with_size(PART_MAX_BYTES)).unwrap();
-    assert!(largest.tile(id(1, 0, 0)).unwrap().is_some());
-    assert_eq!(detailed_tiles(&largest).unwrap().len(), 3);
-    assert_refused(&with_size(PART_MAX_BYTES + 1), "more than 16 MiB");
+fn a_failed_write_leaves_the_present_map_and_no_other_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("map.pmtiles");
+    write(&path, &[WORLD]);
+    let before = fs::read(&path).unwrap();
+    let unread = Archive::open(&dir.path().join("missing")).map(|_| (WORLD, tile("water")));
+    let written = hexcab_basemap::write(&path, WORLD.bounds(), 0..=1, [unread].into_iter());
+    assert!(matches!(written, Err(BasemapError::Read { .. })));
+    assert_eq!(fs::read(&path).unwrap(), before);
+    assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
 }
 
 #[test]
 fn a_walk_finds_a_damaged_tile_of_a_lower_zoom() {
-    let map = Map {
-        max_zoom: 2,
-        content: b"no tile".to_vec(),
-        ..Map::default()
-    };
-    assert_refused(&map.bytes(), "a tile cannot be decoded");
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let header = PmTilesWriter::new(TileType::Mvt).max_zoom(2);
+    let mut writer = header.create(file.as_file()).unwrap();
+    let world = TileCoord::new(0, 0, 0).unwrap();
+    writer.add_tile(world, b"no tile").unwrap();
+    writer.finalize().unwrap();
+    assert_refused(file.path(), "a tile cannot be decoded");
 }
 
 #[test]
 fn a_damaged_map_is_refused() {
-    let valid = Map::default().bytes();
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("map.pmtiles");
+    write(&path, &[WORLD]);
+    let valid = fs::read(&path).unwrap();
     let changed = |at: usize, new: &[u8]| {
         let mut bytes = valid.clone();
         bytes[at..at + new.len()].copy_from_slice(new);
         bytes
     };
-    let with_root = |numbers: &[u8]| {
-        let mut bytes = changed(16, &(numbers.len() as u64).to_le_bytes());
-        bytes[40..48].copy_from_slice(&127_u64.to_le_bytes());
-        bytes[97] = 1;
-        [&bytes[..127], numbers].concat()
-    };
     for (bytes, problem) in [
-        (Vec::new(), "the file is too short"),
-        (vec![0; 200], "it does not begin as version 3"),
+        (Vec::new(), "is damaged"),
+        (vec![0; 200], "has another format"),
         (changed(99, &[2]), "its tiles are images"),
         (changed(98, &[3]), "not with gzip"),
-        (changed(101, &[31]), "its zoom is too high"),
-        (changed(8, &[0xff; 8]), "a part of it is missing"),
-        (changed(56, &[0xff; 8]), "a part of it is missing"),
-        (changed(16, &[0xff; 8]), "more than 16 MiB"),
-        (changed(127, &[0; 4]), "cannot be decompressed"),
-        (valid[..valid.len() - 1].to_vec(), "a part of it is missing"),
-        (with_root(&[200, 1]), "a directory is damaged"),
-        (with_root(&[0xff; 20]), "a directory is damaged"),
-        (with_root(&[1, 0, 0, 5, 1]), "refer to each other"),
+        (changed(8, &[0xff; 8]), "is damaged"),
+        (changed(56, &[0xff; 8]), "is damaged"),
+        (changed(16, &[0xff; 8]), "is damaged"),
+        (changed(127, &[0; 4]), "is damaged"),
+        (changed(valid.len() - 8, &[0; 4]), "is damaged"),
+        (valid[..valid.len() - 1].to_vec(), "is damaged"),
     ] {
-        assert_refused(&bytes, problem);
+        fs::write(&path, bytes).unwrap();
+        assert_refused(&path, problem);
     }
 }
 

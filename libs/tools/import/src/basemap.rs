@@ -24,7 +24,7 @@ pub fn places(path: &Path) -> Result<Vec<NamedPlace>, BasemapError> {
         if points.is_empty() {
             return;
         }
-        for id in run.ids() {
+        for id in run {
             places.extend(points.iter().filter_map(|point| point.place(id)));
         }
     })?;

@@ -2,9 +2,8 @@
 
 use std::{collections::BTreeSet, path::Path};
 
-use chrono_tz::Europe::Berlin;
 use hexcab_basemap::Archive;
-use hexcab_cities::{City, map};
+use hexcab_cities::{City, Tz, map};
 use hexcab_import::{ImportError, import};
 
 use crate::{
@@ -14,7 +13,8 @@ use crate::{
 
 fn run(town: &Map, dir: &Path) -> Result<String, ImportError> {
     town.write(&dir.join("town.osm.pbf"), DEFAULT_STYLE);
-    import(&request(dir, Berlin), &mut |_| {}).map(|summary| summary.to_string())
+    import(&request(dir, Tz::named("Europe/Berlin")), &mut |_| {})
+        .map(|summary| summary.to_string())
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn the_map_has_streets_areas_and_house_numbers() {
     let out = dir.path().join("out");
     let mut found = BTreeSet::new();
     let archive = Archive::open(&out.join(map::MAP_FILE)).unwrap();
-    let collect = |tile: &hexcab_basemap::Tile, _| {
+    let collect = |tile: &hexcab_basemap::Tile, _: &mut dyn Iterator<Item = _>| {
         for layer in &tile.layers {
             for feature in &layer.features {
                 let texts =
