@@ -13,7 +13,6 @@
 
 mod columns;
 mod date_order;
-mod encoding;
 mod header;
 mod records;
 mod source;
@@ -132,20 +131,13 @@ pub struct Rows {
 }
 
 impl Rows {
-    /// Opens a file whose first line is the header.
+    /// Opens a file whose header may be below a title. The header is the line with the most of
+    /// these column names, in any case and spacing. Lines above it are skipped. Without names, the
+    /// first line is the header.
     ///
     /// # Errors
     /// Fails if the file cannot be opened, is not a CSV file or has no header.
-    pub fn open(path: &Path) -> Result<Self, ReadError> {
-        Self::open_with(path, &[])
-    }
-
-    /// Opens a file whose header may be below a title. The header is the line with the most of
-    /// these column names, in any case and spacing. Lines above it are skipped.
-    ///
-    /// # Errors
-    /// Fails for the same reasons as [`Rows::open`].
-    pub fn open_with(path: &Path, names: &[&str]) -> Result<Self, ReadError> {
+    pub fn open(path: &Path, names: &[&str]) -> Result<Self, ReadError> {
         Self::new(path.display().to_string(), source::open(path)?, names)
     }
 
@@ -166,13 +158,14 @@ impl Rows {
         Self::new(name.to_owned(), source::unpack(name, bytes)?, &[])
     }
 
-    /// Like [`Rows::open_with`], for an uploaded file. It is not decompressed, so that its size
+    /// Like [`Rows::open`], for an uploaded file. It is not decompressed, so that its size
     /// limits the work.
     ///
     /// # Errors
     /// Fails if the bytes are not a CSV file or have no header.
     pub fn from_bytes(name: &str, bytes: &[u8], names: &[&str]) -> Result<Self, ReadError> {
-        Self::new(name.to_owned(), source::uploaded(name, bytes)?, names)
+        let text = source::decode(name, io::Cursor::new(bytes.to_vec()))?;
+        Self::new(name.to_owned(), text, names)
     }
 
     fn new(file: String, text: source::Text, known: &[&str]) -> Result<Self, ReadError> {

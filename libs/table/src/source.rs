@@ -3,16 +3,14 @@
 
 use std::{
     fs::File,
-    io::{self, Cursor, Read},
+    io::{Cursor, Read},
     path::Path,
 };
 
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::read::MultiGzDecoder;
 
-use super::{
-    ReadError,
-    encoding::{self, Utf16},
-};
+use super::ReadError;
 
 /// Text, or bytes that will be decoded to text.
 pub(super) type Text = Box<dyn Read + Send>;
@@ -83,27 +81,24 @@ pub(super) fn open(path: &Path) -> Result<Text, ReadError> {
 }
 
 pub(super) fn unpack(name: &str, file: impl Read + Send + 'static) -> Result<Text, ReadError> {
-    let unread = |source| ReadError::Read {
-        file: name.to_owned(),
-        source,
-    };
-    let (mut head, mut bytes) = peek(Box::new(file)).map_err(unread)?;
+    let (head, bytes) = peek(name, file)?;
     if head.starts_with(GZIP) {
-        (head, bytes) = peek(Box::new(MultiGzDecoder::new(bytes))).map_err(unread)?;
+        decode(name, MultiGzDecoder::new(bytes))
+    } else {
+        decode(name, bytes)
     }
-    require_text(name, &head)?;
-    Ok(decoded(&head, bytes))
 }
 
-pub(super) fn uploaded(name: &str, bytes: &[u8]) -> Result<Text, ReadError> {
-    let head = &bytes[..bytes.len().min(HEAD_BYTES as usize)];
-    require_text(name, head)?;
-    Ok(decoded(head, Box::new(Cursor::new(bytes.to_vec()))))
-}
-
-fn require_text(name: &str, head: &[u8]) -> Result<(), ReadError> {
-    match detect_other_format(head) {
-        None => Ok(()),
+/// Removes a byte order mark, and decodes the UTF-16 that it announces. Other bytes are passed on
+/// unchanged, so that a line that is not valid UTF-8 can be reported with its number.
+pub(super) fn decode(name: &str, bytes: impl Read + Send + 'static) -> Result<Text, ReadError> {
+    let decoder = DecodeReaderBytesBuilder::new()
+        .utf8_passthru(true)
+        .strip_bom(true)
+        .build(bytes);
+    let (head, text) = peek(name, decoder)?;
+    match detect_other_format(&head) {
+        None => Ok(text),
         Some(problem) => Err(ReadError::Kind {
             file: name.to_owned(),
             problem: problem.to_owned(),
@@ -112,9 +107,13 @@ fn require_text(name: &str, head: &[u8]) -> Result<(), ReadError> {
 }
 
 /// The first bytes, and a reader for the complete content.
-fn peek(mut bytes: Text) -> io::Result<(Vec<u8>, Text)> {
+fn peek(name: &str, mut bytes: impl Read + Send + 'static) -> Result<(Vec<u8>, Text), ReadError> {
     let mut head = Vec::new();
-    bytes.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
+    let read = bytes.by_ref().take(HEAD_BYTES).read_to_end(&mut head);
+    read.map_err(|source| ReadError::Read {
+        file: name.to_owned(),
+        source,
+    })?;
     let whole = Cursor::new(head.clone()).chain(bytes);
     Ok((head, Box::new(whole)))
 }
@@ -131,23 +130,13 @@ fn detect_other_format(head: &[u8]) -> Option<&'static str> {
             "it is a zip archive; unpack it"
         });
     }
-    let text = head
-        .strip_prefix(b"\xef\xbb\xbf")
-        .unwrap_or(head)
-        .trim_ascii_start();
+    let text = head.trim_ascii_start();
     let begins = |with: &[u8]| {
         let own = text.get(..with.len());
         own.is_some_and(|own| own.eq_ignore_ascii_case(with))
     };
     let found = OTHER_FORMATS.iter().find(|(first, _)| begins(first));
-    found.map(|(_, problem)| *problem)
-}
-
-/// Decodes UTF-16. UTF-8 is passed on unchanged, so that a line that is not valid UTF-8 can be
-/// reported with its number.
-fn decoded(head: &[u8], bytes: Text) -> Text {
-    match encoding::utf16(head) {
-        Some(unit) => Box::new(Utf16::new(bytes, unit)),
-        None => bytes,
-    }
+    let has_zero = head.iter().take(2).any(|byte| *byte == 0);
+    found.map(|(_, problem)| *problem).or(has_zero
+        .then_some("it is binary, or UTF-16 without a byte order mark; save it as \"CSV UTF-8\""))
 }

@@ -13,7 +13,7 @@ fn read(bytes: &[u8]) -> Result<Vec<String>, ReadError> {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("a.csv");
     std::fs::write(&path, bytes).unwrap();
-    let mut rows = Rows::open_with(&path, NAMES)?;
+    let mut rows = Rows::open(&path, NAMES)?;
     let columns: Vec<Column> = NAMES
         .iter()
         .map(|name| rows.column(name))
@@ -62,7 +62,6 @@ fn the_same_table_is_read_however_it_was_saved() {
         ("the end left out", plain.replace("8,", "8").into_bytes()),
         ("an empty column more", plain.replace('\n', ",\n").into_bytes()),
         ("UTF-16", [b"\xff\xfe".to_vec(), utf16(&tabs)].concat()),
-        ("UTF-16 without a mark", utf16(plain)),
         ("Windows-1252", plain.chars().map(|letter| letter as u8).collect()),
         ("gzip", gzip(plain.as_bytes())),
         ("all quoted", b"\"pickup_time\",\"cab\",\"note\"\n\"08:00\",\"7\",\"J\xc3\xb6rg\"\n\"09:00\",\"8\",\"\"\n".to_vec()),
@@ -119,7 +118,8 @@ fn the_error_for_another_format_says_what_to_do() {
         (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "Excel workbook"),
         (b"PAR1\x15\x04", "Parquet"),
         (b"\n<!DOCTYPE html>", "web page"),
-        (b"[{\"cab\": 1}]", "JSON"),
+        (b"\xef\xbb\xbf[{\"cab\": 1}]", "JSON"),
+        (b"c\0a\0b\0", "UTF-16 without a byte order mark"),
     ] {
         for bytes in [bytes.to_vec(), gzip(bytes)] {
             let error = read(&bytes).unwrap_err().to_string();
@@ -143,13 +143,24 @@ fn the_first_line_that_is_not_utf8_is_reported() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("a.csv");
         std::fs::write(&path, bytes).unwrap();
-        let mut rows = Rows::open(&path).unwrap();
+        let mut rows = Rows::open(&path, &[]).unwrap();
         let cab = rows.column("cab").unwrap();
         let text = rows.next_row().unwrap().unwrap().text(&cab).to_owned();
         (text, rows.not_utf8())
     };
     assert_eq!(first(b"cab\n\x8aim\xf6n\n"), ("Šimön".to_owned(), Some(2)));
     assert_eq!(first("cab\nŠimön\n".as_bytes()), ("Šimön".to_owned(), None));
+}
+
+#[test]
+fn a_name_is_read_however_late_and_however_often_it_comes() {
+    let ascii = format!("note,cab,pickup_time\n{}", "Anna,7,08:00\n".repeat(20_000));
+    for row in ["Çelik,8,\n".as_bytes(), b"\xc7elik,8,\n"] {
+        for count in [1, 100] {
+            let read = read(&[ascii.as_bytes(), &row.repeat(count)].concat()).unwrap();
+            assert_eq!(read[20_000..], vec!["|8|Çelik"; count]);
+        }
+    }
 }
 
 #[test]

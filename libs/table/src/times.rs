@@ -101,7 +101,7 @@ pub fn read(text: &str, order: Option<DateOrder>) -> Result<ParsedTime, TimeProb
 ///
 /// # Errors
 /// Fails if the text is no date, or needs an `order` and there is none.
-pub fn read_date(text: &str, order: Option<DateOrder>) -> Result<NaiveDate, TimeProblem> {
+pub(crate) fn read_date(text: &str, order: Option<DateOrder>) -> Result<NaiveDate, TimeProblem> {
     match number(text) {
         Some(Err(TimeProblem::DateOnly)) => {
             NaiveDate::parse_from_str(text, "%Y%m%d").map_err(|_| TimeProblem::Unknown)
