@@ -127,12 +127,12 @@ mod tests {
     use hexcab_testkit::{TEST_TIMEOUT, TestDb, within_timeout};
 
     use super::*;
-    use crate::{Pg, PgConfig, url};
+    use crate::{Pg, PgConfig, connect_options};
 
     #[tokio::test]
     async fn a_silent_connection_is_lost_when_the_server_accepts_new_ones() {
         let db = TestDb::create("silent").await;
-        let server = url::options(&db.url()).unwrap();
+        let server = connect_options(&db.url()).unwrap();
         let address = format!("{}:{}", server.get_host(), server.get_port());
         let any_port = "127.0.0.1:0".parse().unwrap();
         let proxy = Proxy::start(any_port, address.parse().unwrap())
@@ -175,7 +175,7 @@ mod tests {
 
     /// A proxy that a test can cut, and the way to the server through it.
     async fn proxied(db: &TestDb) -> (Proxy, Breaker) {
-        let server = url::options(&db.url()).unwrap();
+        let server = connect_options(&db.url()).unwrap();
         let address = format!("{}:{}", server.get_host(), server.get_port());
         let any_port = "127.0.0.1:0".parse().unwrap();
         let proxy = Proxy::start(any_port, address.parse().unwrap())

@@ -2,7 +2,7 @@
 //! the same time. If it stops, the leases expire and another replica takes the rows.
 //!
 //! A service implements [`LeasedWork`] with its own statements, and passes it to a [`Runner`].
-//! [`Backoff`] says when a row that failed is due again.
+//! [`retry_delay`] says when a row that failed is due again.
 //!
 //! Invariants:
 //! - A row is leased only if there is room to begin it at once, so no lease runs out in a queue.
@@ -11,8 +11,9 @@
 //!   back.
 //! - A row that ends without a backlog costs one claim and one question for the next due time.
 
-use std::{future::pending, pin::pin, sync::Arc, time::Duration};
+use std::{future::pending, ops::RangeInclusive, pin::pin, sync::Arc, time::Duration};
 
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use futures::{StreamExt as _, stream::FuturesUnordered};
 use hexcab_chassis::Clock;
 use hexcab_types::Timestamp;
@@ -28,6 +29,9 @@ const ERROR_PAUSE: Duration = Duration::from_millis(500);
 
 /// How long after the begin of a row the runner asks when the next one is due, if none has ended.
 const WORKING_PAUSE: Duration = Duration::from_millis(250);
+
+/// Every delay has reached its maximum after this many attempts.
+const DOUBLINGS_MAX: i32 = 64;
 
 /// Rows that one replica at a time handles, for as long as its lease on them lasts.
 pub trait LeasedWork: Sync {
@@ -257,21 +261,19 @@ impl<F: Future<Output = Uuid>> Running<F> {
     }
 }
 
-/// The delays between the attempts for a row. They double from `first` to `max`.
-#[derive(Debug, Clone, Copy)]
-pub struct Backoff {
-    pub first: Duration,
-    pub max: Duration,
-}
-
-impl Backoff {
-    /// The delay after this attempt has failed; the first attempt is 1. Up to half of the delay is
-    /// taken off at random, so that rows that failed together are not all due at the same moment.
-    pub fn delay(self, attempt: i32) -> Duration {
-        let doublings = attempt.max(1).unsigned_abs() - 1;
-        let full = self.first.saturating_mul(2_u32.saturating_pow(doublings));
-        full.min(self.max).mul_f64(rand::random_range(0.5..1.0))
-    }
+/// The delay after this attempt for a row has failed; the first attempt is 1. The delays double
+/// from the start of the range to its end. Up to half of each is taken off at random, so that rows
+/// that failed together are not all due at the same moment.
+pub fn retry_delay(delays: &RangeInclusive<Duration>, attempt: i32) -> Duration {
+    // backon's jitter adds up to the whole delay.
+    ExponentialBuilder::new()
+        .with_min_delay(*delays.start() / 2)
+        .with_max_delay(*delays.end() / 2)
+        .with_max_times(attempt.clamp(1, DOUBLINGS_MAX) as usize)
+        .with_jitter()
+        .build()
+        .last()
+        .unwrap_or(*delays.end())
 }
 
 /// [`LeasedWork::next_due`] for a table whose times come from the database's clock, which can
@@ -435,13 +437,10 @@ mod tests {
 
     #[test]
     fn delays_double_up_to_their_maximum_and_jitter_only_shortens_them() {
-        let backoff = Backoff {
-            first: Duration::from_secs(2),
-            max: Duration::from_secs(60),
-        };
+        let backoff = Duration::from_secs(2)..=Duration::from_secs(60);
         for (attempt, full_s) in [(0, 2), (1, 2), (2, 4), (5, 32), (6, 60), (i32::MAX, 60)] {
             let full = Duration::from_secs(full_s);
-            let delays: Vec<_> = (0..100).map(|_| backoff.delay(attempt)).collect();
+            let delays: Vec<_> = (0..100).map(|_| retry_delay(&backoff, attempt)).collect();
             assert!(delays.iter().all(|delay| (full / 2..=full).contains(delay)));
             assert!(delays.iter().any(|delay| *delay != delays[0]));
         }

@@ -48,7 +48,7 @@ pub use page::push_page;
 pub use schema::MIGRATION_SESSION;
 pub use statement::column;
 pub use tx::Tx;
-pub use url::verified_url;
+pub use url::{connect_options, verified_url};
 
 static CONNECTIONS: Gauge = Gauge::new(
     "db.client.connection.count",
@@ -63,10 +63,10 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PgConfig {
-    /// `postgres://user:password@host:port/database`. Special characters of the password may be
-    /// percent-encoded or not. `?sslmode=` is `verify-full`, which is the default for a server on
-    /// another machine, `verify-ca`, `require`, `prefer` or `disable`; `sslrootcert=` is the
-    /// certificate file of the authority that signed the server's certificate.
+    /// `postgres://user@host:port/database`. The password is in the variable `PGPASSWORD`, or
+    /// percent-encoded after `user:`. `?sslmode=` is `verify-full`, which is the default for a
+    /// server on another machine, `verify-ca`, `require`, `prefer` or `disable`; `sslrootcert=` is
+    /// the certificate file of the authority that signed the server's certificate.
     pub url: Secret,
     /// Maximum number of connections for transactions and reads.
     pub max_connections: u32,
@@ -149,7 +149,7 @@ impl Pg {
         application: &str,
         more: &[(&str, &str)],
     ) -> Result<Self, PgError> {
-        let options = url::options(config.url.expose())?
+        let options = connect_options(config.url.expose())?
             .application_name(application)
             .options([
                 (

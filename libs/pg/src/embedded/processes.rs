@@ -2,7 +2,7 @@
 //! `postgres`, so that other programs in that folder are never signalled. Without `/proc` it finds
 //! none.
 
-use std::path::Path;
+use std::{fs, os::unix::fs::MetadataExt as _, path::Path};
 
 use nix::{
     sys::signal::{Signal, kill},
@@ -11,7 +11,7 @@ use nix::{
 
 /// The server of this data folder and its child processes, including those that outlived it.
 pub fn server_processes(data: &Path) -> Vec<i32> {
-    let Ok(all) = std::fs::read_dir("/proc") else {
+    let Ok(all) = fs::read_dir("/proc") else {
         return Vec::new();
     };
     let pids = all
@@ -21,13 +21,21 @@ pub fn server_processes(data: &Path) -> Vec<i32> {
 }
 
 fn serves(pid: i32, data: &Path) -> bool {
-    let link = |name| std::fs::read_link(format!("/proc/{pid}/{name}")).ok();
     let is_postgres = |program: &Path| {
         let name = program.file_name().unwrap_or_default();
         // The kernel appends " (deleted)" if the file was replaced.
         name.to_string_lossy().split(' ').next() == Some("postgres")
     };
-    link("cwd").is_some_and(|dir| dir == data) && link("exe").is_some_and(|exe| is_postgres(&exe))
+    let process = Path::new("/proc").join(pid.to_string());
+    fs::read_link(process.join("exe")).is_ok_and(|program| is_postgres(&program))
+        && identity(data).is_some_and(|data| identity(&process.join("cwd")) == Some(data))
+}
+
+/// Device and inode. The path would not do: in another mount namespace, such as a container, the
+/// same path is another folder.
+fn identity(folder: &Path) -> Option<(u64, u64)> {
+    let metadata = fs::metadata(folder).ok()?;
+    Some((metadata.dev(), metadata.ino()))
 }
 
 /// Sends a signal. Does nothing if the process has exited.

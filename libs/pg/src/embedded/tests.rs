@@ -113,6 +113,18 @@ async fn a_folder_has_one_server() {
 }
 
 #[tokio::test]
+async fn the_processes_of_a_folder_are_found_by_its_identity_and_not_by_its_path() {
+    let dir = tempfile::tempdir().unwrap();
+    let postgres = started(dir.path()).await;
+    let other_path = dir.path().join("link");
+    std::os::unix::fs::symlink(postgres.cluster.data(), &other_path).unwrap();
+    let found = processes::server_processes(&other_path);
+    assert!(found.contains(&postgres.pid().cast_signed()), "{found:?}");
+    assert!(processes::server_processes(dir.path()).is_empty());
+    postgres.stop().await;
+}
+
+#[tokio::test]
 async fn a_stale_pid_file_does_not_prevent_a_start() {
     let dir = tempfile::tempdir().unwrap();
     let first = started(dir.path()).await;
