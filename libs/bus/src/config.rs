@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::ensure;
+use backon::ExponentialBuilder;
 use hexcab_chassis::{Secret, network};
 use rdkafka::ClientConfig;
 use serde::{Deserialize, Serialize};
@@ -148,20 +149,6 @@ pub enum SaslMechanism {
     ScramSha512,
 }
 
-/// An exponential backoff.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Backoff {
-    pub first: Duration,
-    pub longest: Duration,
-}
-
-impl Backoff {
-    /// Returns the pause that follows `last`, or the first one.
-    pub fn after(self, last: Option<Duration>) -> Duration {
-        last.map_or(self.first, |last| (last * 2).min(self.longest))
-    }
-}
-
 /// Time limits for tests, which no client reaches on a slow machine.
 const TEST_TIMEOUT_MS: u32 = 300_000;
 
@@ -239,11 +226,11 @@ impl BusConfig {
     }
 
     /// The pauses of a partition whose dependency is unavailable.
-    pub(crate) fn backoff(&self) -> Backoff {
-        Backoff {
-            first: Duration::from_millis(self.backoff_ms),
-            longest: Duration::from_millis(self.backoff_max_ms),
-        }
+    pub(crate) fn backoff(&self) -> ExponentialBuilder {
+        ExponentialBuilder::new()
+            .with_min_delay(Duration::from_millis(self.backoff_ms))
+            .with_max_delay(Duration::from_millis(self.backoff_max_ms))
+            .without_max_times()
     }
 
     /// Settings that all clients share: the brokers, encryption and authentication.
@@ -350,6 +337,7 @@ impl BusConfig {
 
 #[cfg(test)]
 mod tests {
+    use backon::BackoffBuilder as _;
     use rdkafka::consumer::BaseConsumer;
 
     use super::*;
@@ -357,10 +345,7 @@ mod tests {
     /// A dependency that is unavailable for a minute is tried ten times, then every 30 s.
     #[test]
     fn a_pause_doubles_from_100_ms_to_30_s() {
-        let backoff = BusConfig::default().backoff();
-        let pauses = std::iter::successors(Some(backoff.after(None)), |last| {
-            Some(backoff.after(Some(*last)))
-        });
+        let pauses = BusConfig::default().backoff().build();
         let ms: Vec<u128> = pauses.take(11).map(|pause| pause.as_millis()).collect();
         let expected = [
             100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000,

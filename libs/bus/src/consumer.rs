@@ -1,15 +1,13 @@
 //! Passes events from Kafka to a handler, at least once and in order per partition. It handles one
-//! event at a time. With [`Consumer::max_concurrent`] it handles several events of different
-//! subjects at the same time, and with [`Consumer::max_together`] several events of a partition in
-//! one step, such as one transaction.
+//! event at a time, or with [`Consumer::max_together`] several events of a partition in one step,
+//! such as one transaction.
 //!
 //! What happens to an event depends on the handler's result:
 //! - Success: the consumer stores the offset, and the client commits it within a second.
 //! - [`Failure::Poison`]: the event goes to the topic `<topic>.dlq` with its original bytes and
 //!   counts as handled.
 //! - [`Failure::Dependency`]: the partition pauses, with a backoff of up to 30 s, and resumes with
-//!   the same event. No event is lost or reordered, and other partitions continue. With concurrent
-//!   events, later ones of the partition may be delivered twice.
+//!   the same event. No event is lost or reordered, and other partitions continue.
 //! - The inbox has already deleted its record of the event ([`crate::inbox`]): the event goes to
 //!   the dead-letter topic, because handling it could apply its effect twice.
 //! - The database rejects the event with a constraint violation several times in a row: the event
@@ -18,10 +16,9 @@
 //!
 //! When a broker comes back without its data, the consumer reads the new log from its beginning
 //! (`origins`). A consumer that makes no progress although a broker is available gets a new
-//! client (`watchdog`, `outage`). After an upgrade, it first handles the events whose kind the older version
-//! did not know (`catch_up`). Open dead letters outlast Kafka's retention (`keeper`).
+//! client (`watchdog`, `outage`). After an upgrade, it first handles the events whose kind its
+//! predecessor did not know (`catch_up`). Open dead letters outlast Kafka's retention (`keeper`).
 
-mod batch;
 mod broker_health;
 mod catch_up;
 mod client;
@@ -44,6 +41,7 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
 use async_trait::async_trait;
+use backon::BackoffBuilder as _;
 use futures::{
     FutureExt as _,
     future::{BoxFuture, try_join_all},
@@ -57,11 +55,11 @@ use rdkafka::{
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use crate::{BusConfig, Incoming, Producer, config::Backoff, event};
-use batch::{Batch, RecordResult};
+use crate::{BusConfig, Incoming, Producer};
 use broker_health::BrokerHealth;
 use catch_up::Backlog;
 use client::{Change, Client, Partition};
+use handling::RecordResult;
 use origins::Origins;
 use paused::PausedPartitions;
 use positions::Positions;
@@ -129,7 +127,6 @@ pub struct Consumer {
     topics: Vec<String>,
     handler: Arc<dyn Handler>,
     component: Component,
-    max_concurrent: usize,
     max_together: usize,
     /// Has the copies of the open dead letters.
     database: Option<Pg>,
@@ -194,23 +191,14 @@ impl Consumer {
             topics: topics.collect(),
             handler,
             component,
-            max_concurrent: 1,
             max_together: 1,
             database: None,
         }
     }
 
-    /// Handles up to this many events of different subjects at the same time. Events of one subject
-    /// are still handled one after the other. The handler must depend only on the order within a
-    /// subject, and must accept an event that it has already handled.
-    pub fn max_concurrent(mut self, max_concurrent: usize) -> Self {
-        self.max_concurrent = max_concurrent.max(1);
-        self
-    }
-
     /// Passes up to this many events to [`Handler::handle_together`] at once, if they have already
     /// arrived. So a single event never waits for others. Different partitions are handled at the
-    /// same time, and [`Consumer::max_concurrent`] has no effect.
+    /// same time.
     pub fn max_together(mut self, max_together: usize) -> Self {
         self.max_together = max_together.max(1);
         self
@@ -303,7 +291,7 @@ impl Consumer {
         let producer = Producer::connect(&self.config)?;
         let mut state = State {
             backlogs: HashMap::new(),
-            paused: PausedPartitions::new(&self.name, self.backoff()),
+            paused: PausedPartitions::new(&self.name, self.config.backoff()),
             positions: Positions::default(),
             origins: Origins::default(),
             broker_health: BrokerHealth::new(self.component.clone()),
@@ -346,10 +334,6 @@ impl Consumer {
                 },
             }
         }
-    }
-
-    fn backoff(&self) -> Backoff {
-        self.config.backoff()
     }
 
     /// The partitions as the handler knows them.
@@ -403,7 +387,7 @@ impl Consumer {
         partitions: &[Partition],
         watchdog: &Watchdog,
     ) -> HashMap<Partition, Backlog> {
-        let mut wait = self.backoff().after(None);
+        let mut waits = self.config.backoff().build();
         loop {
             let attempt = async {
                 self.handler
@@ -415,6 +399,7 @@ impl Consumer {
                 Ok(backlogs) => return backlogs,
                 Err(error) => error,
             };
+            let wait = waits.next().unwrap_or(Duration::MAX).min(ASSIGN_WAIT_MAX);
             tracing::warn!(
                 consumer = self.name,
                 error = format!("{error:#}"),
@@ -423,7 +408,6 @@ impl Consumer {
             );
             watchdog.reset();
             tokio::time::sleep(wait).await;
-            wait = self.backoff().after(Some(wait)).min(ASSIGN_WAIT_MAX);
         }
     }
 
@@ -435,7 +419,7 @@ impl Consumer {
         first: BorrowedMessage<'c>,
     ) -> (Vec<BorrowedMessage<'c>>, Option<KafkaError>) {
         let mut records = vec![first];
-        while records.len() < self.max_concurrent.max(self.max_together) {
+        while records.len() < self.max_together {
             match client.recv().now_or_never() {
                 Some(Ok(record)) => records.push(record),
                 Some(Err(error)) => return (records, Some(error)),
@@ -457,7 +441,7 @@ impl Consumer {
             return Ok(());
         }
         state.broker_health.mark_up();
-        let mut batch = Batch::new();
+        let mut queues: HashMap<Partition, Vec<BorrowedMessage<'_>>> = HashMap::new();
         for record in records {
             let partition = (record.topic().to_owned(), record.partition());
             if state
@@ -473,20 +457,19 @@ impl Consumer {
                     .catch_up(client, producer, &partition, &record, state)
                     .await?
             {
-                // Events that are handled together share one queue for their partition.
-                let subject =
-                    (self.max_together == 1).then(|| event::header(&record, event::SUBJECT));
-                batch.push(partition, subject.flatten(), record);
+                queues.entry(partition).or_default().push(record);
             }
         }
-        let queues = batch.queues().into_iter();
-        let outcomes: Vec<Vec<(usize, RecordResult)>> =
-            try_join_all(queues.map(|queue| self.handle_queue(producer, queue, &state.paused)))
-                .await?;
+        let outcomes = try_join_all(queues.iter().map(|(partition, queue)| {
+            self.handle_queue(producer, queue, state.paused.refusals(partition))
+        }))
+        .await?;
         // Offsets are stored in the order of the log, or a crash could skip an unhandled event.
-        for (partition, record, outcome) in batch.in_order(outcomes.into_iter().flatten()) {
-            self.store_result(client, &partition, &record, outcome, state)
-                .await?;
+        for ((partition, queue), outcomes) in queues.iter().zip(outcomes) {
+            for (record, outcome) in queue.iter().zip(outcomes) {
+                self.store_result(client, partition, record, outcome, state)
+                    .await?;
+            }
         }
         Ok(())
     }

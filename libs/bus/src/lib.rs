@@ -33,12 +33,12 @@ pub mod topic;
 
 use hexcab_pg::{Pg, PgError};
 
-pub use config::{BusConfig, SaslMechanism, SecurityProtocol};
+pub use config::{BusConfig, SecurityProtocol};
 pub use consumer::{Consumer, Failure, Handler};
 pub use database::ServiceDatabase;
 pub use detached::Detached;
 pub use event::{Incoming, Outgoing};
-pub use prefix::{InvalidPrefix, Prefix};
+pub use prefix::Prefix;
 pub use producer::{BusError, Producer};
 pub use relay::{Reader, Relay, recall, republish};
 

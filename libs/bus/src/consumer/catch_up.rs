@@ -18,8 +18,8 @@ use rdkafka::{
 
 use super::{
     Consumer, State,
-    batch::RecordResult,
     client::{Client, Partition},
+    handling::RecordResult,
     kinds,
     paused::{SEEK_WAIT, is_ours},
 };

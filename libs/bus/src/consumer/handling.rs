@@ -1,54 +1,45 @@
-//! Handles the records of one queue: passes them to the handler, and sends those that can never be
+//! Handles the records of one partition: passes them to the handler, and sends those that can never be
 //! handled to the dead-letter topic.
 
 use hexcab_chassis::crash;
 use rdkafka::message::BorrowedMessage;
 use tracing::{Instrument as _, Span};
 
-use super::{
-    Consumer, Failure,
-    batch::{BatchRecord, RecordResult},
-    paused::PausedPartitions,
-    refused::is_constraint_violation,
-    span,
-};
+use super::{Consumer, Failure, refused::is_constraint_violation, span};
 use crate::{BusError, Incoming, Producer, dlq, inbox};
 
 /// Consecutive constraint violations after which an event goes to the dead-letter topic: about 3 s
 /// with the default backoff.
 const REFUSALS_MAX: u32 = 6;
 
+/// Whether a record was handled. The error says why it must be retried.
+pub(super) type RecordResult = Result<(), anyhow::Error>;
+
 impl Consumer {
-    /// Handles the records together if possible, else one after the other until the first failure.
-    /// Returns the results by record number.
+    /// Handles the records together if possible, else one after the other. The results end with the
+    /// first failure, because Kafka delivers the records after it again. `refusals` counts the
+    /// constraint violations of the first record, at which the partition was paused.
     pub(super) async fn handle_queue(
         &self,
         producer: &Producer,
-        queue: Vec<BatchRecord<'_, BorrowedMessage<'_>>>,
-        paused: &PausedPartitions,
-    ) -> anyhow::Result<Vec<(usize, RecordResult)>> {
-        if queue.len() > 1 && self.max_together > 1 && self.handle_together(&queue).await {
+        queue: &[BorrowedMessage<'_>],
+        mut refusals: u32,
+    ) -> anyhow::Result<Vec<RecordResult>> {
+        if queue.len() > 1 && self.handle_together(queue).await {
             crash::point("consumer.handled");
-            return Ok(queue.iter().map(|entry| (entry.number, Ok(()))).collect());
+            return Ok(queue.iter().map(|_| Ok(())).collect());
         }
         let mut outcomes = Vec::with_capacity(queue.len());
-        for entry in queue {
-            // Violations are counted for the record at which the partition was paused, which comes
-            // first.
-            let refusals = if entry.is_first {
-                paused.refusals(entry.partition)
-            } else {
-                0
-            };
+        for record in queue {
             let outcome = self
-                .handle_or_dead_letter(producer, entry.record, refusals)
+                .handle_or_dead_letter(producer, record, refusals)
                 .await?;
             let is_done = outcome.is_ok();
-            outcomes.push((entry.number, outcome));
+            outcomes.push(outcome);
             if !is_done {
-                // Later records of this queue must not overtake the failed one.
                 break;
             }
+            refusals = 0;
         }
         Ok(outcomes)
     }
@@ -97,10 +88,10 @@ impl Consumer {
 
     /// Handles all records in one step. Returns false if they must be handled one after the other,
     /// which also finds the reason.
-    async fn handle_together(&self, queue: &[BatchRecord<'_, BorrowedMessage<'_>>]) -> bool {
+    async fn handle_together(&self, queue: &[BorrowedMessage<'_>]) -> bool {
         let Ok(events) = queue
             .iter()
-            .map(|entry| Incoming::read(entry.record, &self.config.prefix))
+            .map(|record| Incoming::read(record, &self.config.prefix))
             .collect::<Result<Vec<_>, _>>()
         else {
             return false;

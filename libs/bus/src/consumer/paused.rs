@@ -6,6 +6,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use anyhow::Context as _;
+use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use rdkafka::{
     Offset, TopicPartitionList,
     consumer::{Consumer as _, StreamConsumer},
@@ -14,30 +15,27 @@ use rdkafka::{
 use tokio::time::Instant;
 
 use super::client::{Client, Partition, Rebalances};
-use crate::{
-    config::Backoff,
-    measures::{self, CONSUMER_PAUSED},
-};
+use crate::measures::{self, CONSUMER_PAUSED};
 
 pub const SEEK_WAIT: Duration = Duration::from_secs(5);
 
 /// The latest pause of each partition, and the time at which it ends.
 pub struct PausedPartitions {
     consumer: String,
-    backoff: Backoff,
+    backoff: ExponentialBuilder,
     last: HashMap<Partition, Pause>,
 }
 
 struct Pause {
     /// Consecutive constraint violations of the same event.
     refusals: u32,
-    wait: Duration,
+    waits: ExponentialBackoff,
     until: Option<Instant>,
 }
 
 impl PausedPartitions {
     /// Starts without paused partitions.
-    pub fn new(consumer: &str, backoff: Backoff) -> Self {
+    pub fn new(consumer: &str, backoff: ExponentialBuilder) -> Self {
         Self {
             consumer: consumer.to_owned(),
             backoff,
@@ -69,18 +67,18 @@ impl PausedPartitions {
             self.forget(partition);
             return Ok(Duration::ZERO);
         }
-        let last = self.last.get(partition);
-        let wait = self.backoff.after(last.map(|last| last.wait));
-        let pause = Pause {
-            refusals: if is_constraint_violation {
-                self.refusals(partition) + 1
-            } else {
-                0
-            },
-            wait,
-            until: Some(Instant::now() + wait),
+        let pause = self.last.entry(partition.clone()).or_insert_with(|| Pause {
+            refusals: 0,
+            waits: self.backoff.build(),
+            until: None,
+        });
+        let wait = pause.waits.next().expect("the backoff has no end");
+        pause.until = Some(Instant::now() + wait);
+        pause.refusals = if is_constraint_violation {
+            pause.refusals + 1
+        } else {
+            0
         };
-        self.last.insert(partition.clone(), pause);
         self.record_metric(partition, 1.0);
         Ok(wait)
     }

@@ -117,7 +117,7 @@ impl Consumer {
             }
             state.watchdog.reset();
             tokio::select! {
-                () = tokio::time::sleep(self.backoff().first) => {}
+                () = tokio::time::sleep(Duration::from_millis(self.config.backoff_ms)) => {}
                 () = shutdown.cancelled() => return Ok(()),
             }
         }

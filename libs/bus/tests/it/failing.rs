@@ -7,11 +7,9 @@ use std::sync::{
 };
 
 use async_trait::async_trait;
-use hexcab_bus::{
-    BusConfig, BusError, Consumer, Failure, Handler, Incoming, Outgoing, Producer, topic,
-};
+use hexcab_bus::{BusError, Consumer, Failure, Handler, Incoming, Outgoing, Producer, topic};
 use hexcab_chassis::Readiness;
-use hexcab_testkit::{Log, TEST_TIMEOUT, eventually, within_timeout};
+use hexcab_testkit::{Log, eventually, within_timeout};
 use parking_lot::Mutex;
 use rdkafka::types::{RDKafkaApiKey, RDKafkaRespErr};
 use tokio::sync::Notify;
@@ -158,11 +156,7 @@ async fn events_deleted_before_they_were_read_are_logged_as_an_error() {
 async fn a_consumer_that_cannot_accept_its_partitions_still_shuts_down() {
     let bench = Bench::new().await;
     let unable = Arc::new(Unable::default());
-    // The retry must come later than the end of the test.
-    let config = BusConfig {
-        backoff_ms: 2 * TEST_TIMEOUT.as_millis() as u64,
-        ..bench.config()
-    };
+    let config = bench.config();
     let producer = Producer::connect(&config).unwrap();
     producer.publish(event("trips/1")).await.unwrap();
     let component = Readiness::new().component("kafka");

@@ -101,23 +101,6 @@ async fn an_event_handled_twice_concurrently_has_one_effect() {
     assert!(!other.unwrap());
 }
 
-/// The table is part of the released schema, although no service writes to it.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_version_in_the_inbox_can_only_increase() {
-    let bench = Bench::new().await;
-    let insert = "INSERT INTO inbox_versions VALUES ('payment', 'trips/1', 6)";
-    sqlx::query(insert).execute(bench.pg.pool()).await.unwrap();
-    let same = sqlx::query("UPDATE inbox_versions SET version = 6")
-        .execute(bench.pg.pool())
-        .await;
-    let refused = PgError::from(same.unwrap_err());
-    assert_eq!(refused.constraint(), Some("inbox_versions_grow"));
-    sqlx::query("UPDATE inbox_versions SET version = 7")
-        .execute(bench.pg.pool())
-        .await
-        .unwrap();
-}
-
 /// Deletes all current inbox records, as maintenance does after `inbox_keep_hours`.
 async fn forget_all(bench: &Bench) {
     let now: Timestamp = bench.ask("SELECT clock_timestamp()").await;

@@ -5,7 +5,6 @@
 
 mod broker_lost;
 mod cells;
-mod concurrent;
 mod consuming;
 mod dead_letters;
 mod effects;
