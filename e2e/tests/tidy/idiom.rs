@@ -80,14 +80,3 @@ fn a_statement_with_more_than_eight_parameters_names_them() {
         })
     }));
 }
-
-/// The rules of `chrono_tz` are those of its release. `calendar()` has the machine's.
-#[test]
-fn local_times_come_from_a_calendar() {
-    assert_no_violations(places_with(|line, _| {
-        line.split(".with_timezone(").skip(1).any(|rest| {
-            rest.split_once(')')
-                .is_some_and(|(zone, _)| zone.ends_with("time_zone"))
-        })
-    }));
-}

@@ -23,7 +23,6 @@ const CITY: &str = "sf";
 
 /// A ride for 14.50, of which the driver gets 10.87.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Ride {
     pub trip: TripId,
     pub rider: RiderId,

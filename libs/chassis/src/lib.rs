@@ -41,6 +41,6 @@ pub use priority::Priority;
 pub use readiness::{Component, DEPENDENCIES_HEALTH, Readiness};
 pub use schedule::{Periodic, Schedule};
 pub use secret::Secret;
-pub use server::{BoundServer, GrpcServer, MaybeTls, ServerConfig, Tls, accept, listen};
+pub use server::{GrpcServer, MaybeTls, ServerConfig, Tls, accept, listen};
 pub use service::{App, Service, shutdown_signal};
 pub use tasks::Tasks;

@@ -9,9 +9,10 @@ use serde::{Serialize, de::DeserializeOwned};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    BoundServer, Clock, Tasks,
+    Clock, Tasks,
     config::{self, Job},
     open_files,
+    server::BoundServer,
 };
 
 /// Time limit for calls in progress at shutdown.

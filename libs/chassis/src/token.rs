@@ -11,8 +11,8 @@ use ed25519_dalek::pkcs8::{
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-pub const ISSUER: &str = "hexcab";
-pub const AUDIENCE: &str = "hexcab";
+pub(crate) const ISSUER: &str = "hexcab";
+pub(crate) const AUDIENCE: &str = "hexcab";
 /// The `typ` of a user token (RFC 9068).
 pub const USER_TOKEN_TYPE: &str = "at+jwt";
 /// Allowed difference between the clocks of two machines, seconds.
@@ -39,7 +39,7 @@ pub struct UserClaims {
     /// 7519, section 4.1.3).
     #[serde(with = "audience")]
     pub aud: Vec<String>,
-    /// The user's resource name: `riders/…`, `drivers/…` or `operators/…`.
+    /// The user: `riders/…`, `drivers/…`, or `roles/…/operators/…`, which can follow `fleets/…/`.
     pub sub: String,
     /// Time of issue, seconds since 1970, machine time.
     pub iat: i64,
@@ -99,7 +99,10 @@ mod audience {
         Many(Vec<String>),
     }
 
-    pub fn serialize<S: Serializer>(aud: &[String], serializer: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: Serializer>(
+        aud: &[String],
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
         match aud {
             [one] => one.serialize(serializer),
             many => many.serialize(serializer),

@@ -6,10 +6,10 @@ use std::{
 };
 
 use hexcab_road::{
-    GraphError, LearnedTimes, ReadError, RoadGraph,
+    GraphError, LearnedTimes, RoadGraph,
     graph::{EDGES_FILE, NODES_FILE, SPEED_FILE},
-    rows::Rows,
 };
+use hexcab_table::{ReadError, Rows};
 
 pub(crate) static FILES: [(&str, &[u8]); 3] = [
     (

@@ -4,12 +4,12 @@
 use std::{collections::BTreeMap, path::Path};
 
 use chrono::{Datelike, Timelike};
-use chrono_tz::Tz;
-use hexcab_road::{HourOfWeek, ReadError};
+use hexcab_road::HourOfWeek;
+use hexcab_table::ReadError;
 use hexcab_types::{CityId, Currency, Point, ProductId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::{Calendar, TzExt as _, folder::Folder};
+use crate::{Tz, folder::Folder};
 use problem::Problem;
 use tariffs::{Tariff, dates::Holidays, zone::TariffZone};
 
@@ -84,7 +84,6 @@ pub struct City {
     /// The display name.
     pub name: String,
     /// An IANA name, such as `Europe/Berlin`.
-    #[serde(with = "time_zone")]
     pub time_zone: Tz,
     /// ISO 3166, such as `AT`; by default that of the time zone. Phone numbers without a country
     /// code belong to it. With `AT`, `DE` or `LI`, SMS and e-mails are in German.
@@ -208,11 +207,6 @@ impl Area {
 }
 
 impl City {
-    /// Converts between instants and the city's local time.
-    pub fn calendar(&self) -> Calendar {
-        self.time_zone.calendar()
-    }
-
     /// Returns a city that is built into the binary.
     ///
     /// # Errors
@@ -280,25 +274,8 @@ impl City {
 
     /// The hour of the week at a given time, in the city's local time.
     pub fn hour_of_week(&self, at: Timestamp) -> HourOfWeek {
-        let local = at.with_timezone(&self.calendar());
+        let local = at.with_timezone(&self.time_zone);
         HourOfWeek::of_day(local.weekday().num_days_from_sunday(), local.hour())
-    }
-}
-
-/// Stores a time zone as its IANA name.
-mod time_zone {
-    use chrono_tz::Tz;
-    use serde::{Deserialize, Deserializer, Serializer, de::Error};
-
-    pub(super) fn serialize<S: Serializer>(zone: &Tz, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(zone.name())
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Tz, D::Error> {
-        let name = String::deserialize(deserializer)?;
-        name.parse().map_err(|_| {
-            D::Error::custom(format!("{name:?} is not a time zone of the IANA database"))
-        })
     }
 }
 

@@ -46,7 +46,7 @@ impl Closures {
     }
 
     /// The sections that are closed at this time.
-    pub fn points_at(&self, time: Timestamp) -> impl Iterator<Item = Point> {
+    pub(crate) fn points_at(&self, time: Timestamp) -> impl Iterator<Item = Point> {
         self.closures
             .iter()
             .filter(move |closure| closure.from <= time && !closure.has_ended(time))

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use hexcab_road::{ReadError, rows::Rows};
+use hexcab_table::{ReadError, Rows};
 use hexcab_types::Point;
 
 /// The ids of the cities that are built into the binary.
@@ -143,7 +143,7 @@ impl Folder {
     pub(crate) fn rows(&self, name: &str) -> Result<Rows, ReadError> {
         match self {
             Self::BuiltIn { .. } => Rows::from_text(&self.file(name), &self.text(name)?),
-            Self::Disk(dir) => Rows::open(&dir.join(name)),
+            Self::Disk(dir) => Rows::open(&dir.join(name), &[]),
         }
     }
 }
@@ -183,7 +183,7 @@ pub fn built_in_street_files(id: &str) -> Option<&'static [(&'static str, &'stat
 fn optional_rows(folder_or_id: &str, name: &str) -> Result<Option<Rows>, ReadError> {
     let rows = match Folder::named(folder_or_id) {
         // A person's file can have a title above its header.
-        Folder::Disk(dir) => Rows::open_with(
+        Folder::Disk(dir) => Rows::open(
             &dir.join(name),
             &["kind", "lat", "latitude", "lon", "longitude", "name"],
         ),

@@ -19,7 +19,7 @@ pub const DAY_BEGINS_H: u32 = 4;
 /// The number of time bins per hour.
 const BINS_PER_HOUR: usize = 4;
 /// The number of time bins per day.
-pub const BINS: usize = 24 * BINS_PER_HOUR;
+pub(crate) const BINS: usize = 24 * BINS_PER_HOUR;
 const BIN_MS: i64 = 3_600_000 / BINS_PER_HOUR as i64;
 /// The expected requests of a bin are smoothed over this number of bins before and after it.
 const SMOOTH_BINS: i64 = 3;
@@ -246,7 +246,7 @@ pub fn day_time(city: &City, day: NaiveDate) -> Option<Range<Timestamp>> {
     let at = |day: NaiveDate| {
         let local = day.and_hms_opt(DAY_BEGINS_H, 0, 0)?;
         Some(
-            city.calendar()
+            city.time_zone
                 .from_local_datetime(&local)
                 .earliest()?
                 .to_utc(),
@@ -256,7 +256,7 @@ pub fn day_time(city: &City, day: NaiveDate) -> Option<Range<Timestamp>> {
 }
 
 pub fn day_of(city: &City, at: Timestamp) -> NaiveDate {
-    let local = at.with_timezone(&city.calendar()).naive_local();
+    let local = at.with_timezone(&city.time_zone).naive_local();
     (local - Duration::hours(i64::from(DAY_BEGINS_H))).date()
 }
 

@@ -8,9 +8,9 @@
 //! - [`fare`]: the price of a ride
 //! - [`current`]: the rules and the streets in a running service, which follow their files
 //! - [`closures`]: the streets that operators have closed; [`punctuality`]: when a car is late
-//! - [`list`]: the cities of a running service, to which new ones are added; [`per_city`]: what it
+//! - `list`: the cities of a running service, to which new ones are added; `per_city`: what it
 //!   has for each
-//! - [`profile`]: [`Profile`] with the statistics of an average week, from which random rides can
+//! - `profile`: [`Profile`] with the statistics of an average week, from which random rides can
 //!   be drawn
 //! - [`replay`]: the recorded rides and shifts of a data folder, one at a time
 //! - [`forecast`]: the requests expected on a day, computed from earlier days; it shows where idle
@@ -32,11 +32,11 @@ pub mod current;
 pub mod fare;
 pub mod folder;
 pub mod forecast;
-pub mod list;
+mod list;
 pub mod map;
 pub mod messages;
-pub mod per_city;
-pub mod profile;
+mod per_city;
+mod profile;
 pub mod punctuality;
 pub mod replay;
 
@@ -45,13 +45,13 @@ use std::{path::Path, sync::Arc};
 use anyhow::Context as _;
 use hexcab_road::{CellTable, GraphError, RoadGraph, RoadTimes};
 
-pub use calendar::{Calendar, TzExt};
+pub use calendar::Tz;
 pub use city::tariffs::Journey;
 pub use city::{
     Area, BookAccount, BooksRules, Brand, Chart, Circle, City, CityError, Company, DispatchPolicy,
-    DispatchRules, ExchangeRules, ExperimentRules, Extra, FarePolicy, MeterRules, Need, NeedError,
-    PickupArea, Product, QueueRules, RepositionPolicy, RepositionRules, Rule, SafetyRules,
-    ShiftLimit, ShiftRules, StartCodeRule, SurgeRules, TripRules, WorkLeft, WorkSpan,
+    DispatchRules, ExchangeRules, Extra, FarePolicy, Need, NeedError, Product, QueueRules,
+    RepositionPolicy, RepositionRules, SafetyRules, ShiftLimit, ShiftRules, StartCodeRule,
+    SurgeRules, TripRules, WorkLeft, WorkSpan,
 };
 pub use current::{CityRoads, CurrentRoads, CurrentRules, RULES_HEALTH};
 pub use folder::BUILT_IN;

@@ -4,7 +4,7 @@
 
 mod receipts;
 
-use hexcab_road::ReadError;
+use hexcab_table::ReadError;
 
 pub use self::receipts::{ReceiptLanguages, ReceiptTexts};
 use crate::folder::Folder;

@@ -24,9 +24,10 @@ mod draw;
 mod matrix;
 mod read;
 
-use std::{collections::HashMap, path::Path, sync::Arc};
+use std::{collections::HashMap, sync::Arc};
 
-use hexcab_road::{CellTable, HourFactors, HourOfWeek, ReadError, TableError};
+use hexcab_road::{CellTable, HourFactors, HourOfWeek, TableError};
+use hexcab_table::ReadError;
 use hexcab_types::{Cell, Point};
 use rand::Rng;
 
@@ -63,8 +64,6 @@ pub enum ProfileError {
         "there is no directory {0}; `hexcab city build` computes it from recorded rides and shifts, and `hexcab up` runs the city without it"
     )]
     Missing(String),
-    #[error("there is no built-in profile {0:?}; use {known} or the path of a city directory", known = crate::BUILT_IN.join(", "))]
-    NotBuiltIn(String),
 }
 
 /// The average drivers in an hour of the week.
@@ -92,27 +91,11 @@ pub struct Profile {
 }
 
 impl Profile {
-    /// Returns the profile of a built-in city.
-    ///
-    /// # Errors
-    /// Fails if there is no such city. The error lists the built-in ones.
-    pub fn built_in(id: &str) -> Result<Self, ProfileError> {
-        read::profile(&Folder::built_in(id).ok_or_else(|| ProfileError::NotBuiltIn(id.to_owned()))?)
-    }
-
-    /// Reads the profile of a city's folder, which has `city.toml` and `profile/`.
+    /// Returns the profile of the built-in city with this id, or else reads the one in this folder.
     ///
     /// # Errors
     /// Fails if there is no profile, or if a file is missing or invalid. The error names the file,
     /// line and field.
-    pub fn read(city_dir: &Path) -> Result<Self, ProfileError> {
-        read::profile(&Folder::disk(city_dir))
-    }
-
-    /// Returns the profile of the built-in city with this id, or else reads the one in this folder.
-    ///
-    /// # Errors
-    /// Fails for the same reasons as [`Profile::read`].
     pub fn load(folder_or_id: &str) -> Result<Self, ProfileError> {
         read::profile(&Folder::named(folder_or_id))
     }
@@ -140,13 +123,6 @@ impl Profile {
     /// The average rides that begin in the city in this hour of the week.
     pub fn rides_per_hour(&self, hour: HourOfWeek) -> f64 {
         self.origins[hour.index()].total()
-    }
-
-    /// The share (0 to 1) of a cell's rides that go to another cell, or 0 if there are none.
-    pub fn flow(&self, from: Cell, to: Cell) -> f64 {
-        self.destinations
-            .get(&from)
-            .map_or(0.0, |destinations| destinations.share(&to))
     }
 
     pub fn supply(&self, hour: HourOfWeek) -> Supply {

@@ -10,10 +10,7 @@ use std::{
 };
 
 use chrono::DateTime;
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Row, Rows},
-};
+use hexcab_table::{Column, ReadError, Row, Rows};
 use hexcab_types::{Point, Timestamp};
 
 use crate::Area;
@@ -259,7 +256,7 @@ impl<C: Columns, T> Files<C, T> {
         examine: impl Fn(&C, &Row<'_>) -> Result<RowAction<T>, ReadError>,
     ) -> Result<Option<T>, ReadError> {
         for path in std::mem::take(&mut self.unopened) {
-            let rows = Rows::open(&path)?;
+            let rows = Rows::open(&path, &[])?;
             let mut file = OpenFile {
                 columns: C::find(&rows)?,
                 rows,

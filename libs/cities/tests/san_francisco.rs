@@ -101,7 +101,7 @@ fn a_friday_evening_replays() {
 fn the_table_and_the_graph_give_similar_times_for_drawn_rides() {
     let data = hexcab_fixtures::built_in_city();
     println!("seed {SEED}");
-    let profile = Profile::built_in("sf").unwrap();
+    let profile = Profile::load("sf").unwrap();
     let mut rng = ChaCha8Rng::seed_from_u64(SEED);
     let graph = road_times(&profile, Some(&data)).unwrap();
     let table = road_times(&profile, None).unwrap();
@@ -140,7 +140,7 @@ fn the_table_and_the_graph_give_similar_times_for_drawn_rides() {
 #[test]
 fn the_profile_has_the_traffic_factors_of_the_data() {
     let data = hexcab_fixtures::built_in_city();
-    let profile = Profile::built_in("sf").unwrap();
+    let profile = Profile::load("sf").unwrap();
     let graph = RoadGraph::read(&data).unwrap();
     assert_eq!(profile.factors(), graph.factors());
     let from = profile.places(profile.cells().next().unwrap())[0];

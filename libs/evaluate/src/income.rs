@@ -8,7 +8,7 @@
 
 use chrono::{NaiveDate, TimeDelta, TimeZone as _};
 use hexcab_cities::{
-    City, Journey, TzExt as _,
+    City, Journey,
     fare::{Fare, Ride},
 };
 use hexcab_types::{BasisPoints, FeatureSet, Timestamp};
@@ -42,10 +42,10 @@ impl<'a> PriceList<'a> {
         surge: BasisPoints,
     ) -> Option<Fare> {
         let zone = self.city.time_zone;
-        let local = pickup_at.with_timezone(&zone.calendar()).naive_local() + self.later;
+        let local = pickup_at.with_timezone(&zone).naive_local() + self.later;
         // When the clocks go forward, a local time can be missing. The one an hour later is used
         // instead.
-        let priced_at = zone.calendar().from_local_datetime(&local).earliest();
+        let priced_at = zone.from_local_datetime(&local).earliest();
         let journey = Journey {
             pickup_at: priced_at.map_or(pickup_at + self.later, |at| at.to_utc()),
             pickup: trip.pickup.street_point.at,

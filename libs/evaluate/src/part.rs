@@ -3,8 +3,7 @@
 use std::ops::Range;
 
 use chrono::{NaiveTime, TimeDelta, TimeZone as _};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_types::Timestamp;
 
 use crate::error::EvaluateError;
@@ -25,7 +24,7 @@ impl Part {
         day: &Range<Timestamp>,
         zone: Tz,
     ) -> Result<Range<Timestamp>, EvaluateError> {
-        let begins = day.start.with_timezone(&zone.calendar()).naive_local();
+        let begins = day.start.with_timezone(&zone).naive_local();
         let same_day = begins.date().and_time(self.from);
         let local = if same_day < begins {
             same_day + TimeDelta::days(1)
@@ -33,7 +32,6 @@ impl Part {
             same_day
         };
         let start = zone
-            .calendar()
             .from_local_datetime(&local)
             .earliest()
             .ok_or(EvaluateError::Skipped(local))?
@@ -57,7 +55,7 @@ mod tests {
 
     /// The beginning of a part on the day in Berlin that begins at 04:00 on this date.
     fn begins(date: &str, from: &str) -> Result<String, EvaluateError> {
-        let zone = Tz::Europe__Berlin;
+        let zone = Tz::named("Europe/Berlin");
         let at_four = |date: NaiveDate| {
             let local = date.and_hms_opt(4, 0, 0).unwrap();
             let at = zone.from_local_datetime(&local).unwrap();

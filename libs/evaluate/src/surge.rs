@@ -23,7 +23,6 @@ const RUSH_HOURS: usize = 12;
 
 /// What became of the riders who looked at a price.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Funnel {
     pub looks: usize,
     pub orders: usize,
@@ -153,7 +152,7 @@ impl Evaluator {
             });
             let start = scenario.starts_at + TimeDelta::hours(hour);
             Hour {
-                local_start: start.with_timezone(&self.city.calendar()).naive_local(),
+                local_start: start.with_timezone(&self.city.time_zone).naive_local(),
                 without_surge: (first..end).map(|trip| funnel(&without_surge, trip)).sum(),
                 with_surge: (first..end).map(|trip| funnel(&with_surge, trip)).sum(),
             }

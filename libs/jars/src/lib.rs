@@ -24,7 +24,7 @@ pub const KAFKA: &str = include_str!(concat!(
     "/../../infra/local/kafka/jars.sha256"
 ));
 /// Cassandra's jars in the same format.
-pub const CASSANDRA: &str = include_str!(concat!(
+pub(crate) const CASSANDRA: &str = include_str!(concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../../infra/local/cassandra/jars.sha256"
 ));

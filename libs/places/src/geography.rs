@@ -100,7 +100,7 @@ impl Geography {
                 distance_m(self.metres(area.at), at) / radius_m
             }
             Entry::Postal(number) => self.postal_areas[number]
-                .nearest_neighbor(&at)
+                .nearest_neighbor(at)
                 .map_or(f32::MAX, |house| distance_m(*house, at) / POSTAL_RADIUS_M),
             Entry::Street(number) => {
                 let nearest = self.nearest_on_street(list, number, at);

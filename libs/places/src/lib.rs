@@ -28,7 +28,7 @@ pub mod streets;
 mod vocabulary;
 
 use hexcab_cities::folder;
-use hexcab_road::ReadError;
+use hexcab_table::ReadError;
 use hexcab_types::{Point, text_enum};
 
 use geography::Geography;
@@ -117,22 +117,12 @@ pub struct Places {
 
 impl Places {
     /// Reads the places of a built-in city, or of a city's folder, together with those that the
-    /// fleet has added. Returns `None` if it has none.
+    /// fleet has added. Returns `None` if it has none, and what is wrong with the fleet's own file.
+    /// A wrong row of it is left out, so that it does not end the search.
     ///
     /// # Errors
     /// Fails if the places of the map cannot be read. The error names the file and the line.
-    pub fn load(folder_or_id: &str) -> Result<Option<Self>, ReadError> {
-        Ok(Self::load_with_problems(folder_or_id)?.0)
-    }
-
-    /// Like [`Self::load`], and also returns what is wrong with the fleet's own file. A wrong row
-    /// of it is left out, so that it does not end the search.
-    ///
-    /// # Errors
-    /// See [`Self::load`].
-    pub fn load_with_problems(
-        folder_or_id: &str,
-    ) -> Result<(Option<Self>, Vec<ReadError>), ReadError> {
+    pub fn load(folder_or_id: &str) -> Result<(Option<Self>, Vec<ReadError>), ReadError> {
         let mut all = folder::places(folder_or_id)?
             .map(PlaceList::read)
             .transpose()?;

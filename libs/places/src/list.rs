@@ -16,10 +16,7 @@
 
 use std::{cmp::Reverse, fs::File, io, iter, path::Path};
 
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Row, Rows},
-};
+use hexcab_table::{Column, ReadError, Row, Rows};
 use hexcab_types::{Point, text_enum};
 
 use crate::{category, house_number::leading_number};
@@ -214,7 +211,7 @@ impl PlaceList {
     ///
     /// # Errors
     /// Fails if the file cannot be read, or if its columns are wrong.
-    pub fn read_valid_rows(mut rows: Rows) -> Result<(Self, Vec<ReadError>), ReadError> {
+    pub(crate) fn read_valid_rows(mut rows: Rows) -> Result<(Self, Vec<ReadError>), ReadError> {
         let columns = Columns::find(&rows)?;
         let mut list = Self::default();
         let mut problems = Vec::new();
@@ -323,7 +320,7 @@ impl PlaceList {
         }
     }
 
-    pub fn append(&mut self, mut other: Self) {
+    pub(crate) fn append(&mut self, mut other: Self) {
         self.areas.append(&mut other.areas);
         self.places.append(&mut other.places);
         self.streets.append(&mut other.streets);
@@ -470,7 +467,10 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join(PLACES_FILE);
         list.write(&path).unwrap();
-        assert_eq!(PlaceList::read(Rows::open(&path).unwrap()).unwrap(), list);
+        assert_eq!(
+            PlaceList::read(Rows::open(&path, &[]).unwrap()).unwrap(),
+            list
+        );
         assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1);
     }
 

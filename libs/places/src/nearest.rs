@@ -48,13 +48,13 @@ impl Places {
     /// The address of a point. Returns `None` if no street is near.
     pub fn nearest(&self, to: Point) -> Option<FoundPlace> {
         let point = self.geography.metres(to);
-        let address = self.addresses.addresses.nearest_neighbor(&point).map(|it| {
+        let address = self.addresses.addresses.nearest_neighbor(point).map(|it| {
             let street = &self.list.streets[it.data.0 as usize];
             let (number, at) = &street.addresses[it.data.1 as usize];
             let name = self.address_name(&street.name, number);
             FoundPlace::new(PlaceKind::Address, name, *at)
         });
-        let crossing = self.addresses.crossings.nearest_neighbor(&point).map(|it| {
+        let crossing = self.addresses.crossings.nearest_neighbor(point).map(|it| {
             let street = &self.list.streets[it.data.0 as usize];
             let (other, at) = &street.crossings[it.data.1 as usize];
             FoundPlace::new(PlaceKind::Crossing, crossing_name(&street.name, other), *at)

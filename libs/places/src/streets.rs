@@ -6,11 +6,8 @@ use std::{
     path::Path,
 };
 
-use hexcab_road::{
-    ReadError,
-    graph::{EDGES_FILE, NODES_FILE},
-    rows::Rows,
-};
+use hexcab_road::graph::{EDGES_FILE, NODES_FILE};
+use hexcab_table::{ReadError, Rows};
 use hexcab_types::Point;
 
 use crate::list::Street;
@@ -75,7 +72,7 @@ pub fn join(lines: &[NamedLine]) -> Vec<Street> {
 }
 
 fn junctions(path: &Path) -> Result<HashMap<i64, Point>, ReadError> {
-    let mut rows = Rows::open(path)?;
+    let mut rows = Rows::open(path, &[])?;
     let node = rows.column("node")?;
     let lat = rows.column("lat")?;
     let lon = rows.column("lon")?;
@@ -87,7 +84,7 @@ fn junctions(path: &Path) -> Result<HashMap<i64, Point>, ReadError> {
 }
 
 fn lines(path: &Path, junctions: &HashMap<i64, Point>) -> Result<Vec<NamedLine>, ReadError> {
-    let mut rows = Rows::open(path)?;
+    let mut rows = Rows::open(path, &[])?;
     let [from, to, length, class, name] =
         ["from", "to", "length_m", "class", "name"].map(|column| rows.column(column));
     let from = from?;

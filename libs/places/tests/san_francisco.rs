@@ -11,7 +11,7 @@ fn downtown() -> Option<Point> {
 
 #[test]
 fn the_first_place_is_the_one_that_people_mean() {
-    let places = Places::load("sf").unwrap().unwrap();
+    let places = Places::load("sf").unwrap().0.unwrap();
     for (typed, expected) in [
         ("market", "Market Street"),
         ("geary blvd", "Geary Boulevard"),
@@ -45,7 +45,7 @@ fn the_first_place_is_the_one_that_people_mean() {
 
 #[test]
 fn a_position_has_an_address() {
-    let places = Places::load("sf").unwrap().unwrap();
+    let places = Places::load("sf").unwrap().0.unwrap();
     let at = Point::from_degrees(37.76492, -122.42191).unwrap();
     let found = places.nearest(at).unwrap();
     assert_eq!(found.kind, PlaceKind::Crossing);
@@ -65,7 +65,7 @@ fn preselected(places: &Places, typed: &str) -> Option<String> {
 
 #[test]
 fn an_address_in_another_town_is_not_preselected() {
-    let places = Places::load("sf").unwrap().unwrap();
+    let places = Places::load("sf").unwrap().0.unwrap();
     let addresses: Vec<&str> = include_str!("neighbouring-towns.txt")
         .lines()
         .filter(|line| !line.starts_with('#'))
@@ -80,7 +80,7 @@ fn an_address_in_another_town_is_not_preselected() {
 
 #[test]
 fn an_address_in_the_city_and_the_airport_are_preselected() {
-    let places = Places::load("sf").unwrap().unwrap();
+    let places = Places::load("sf").unwrap().0.unwrap();
     for (typed, expected) in [
         (
             "2600 22nd Ave Apt 4, San Francisco, CA 94116, USA",

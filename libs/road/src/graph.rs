@@ -35,6 +35,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use hexcab_table::{ReadError, Rows};
 use hexcab_types::Point;
 
 use crate::{
@@ -42,7 +43,6 @@ use crate::{
     hours::HourFactors,
     labels::{self, HubLabels},
     learned::LearnedTimes,
-    rows::{ReadError, Rows},
 };
 use streets::Streets;
 
@@ -64,7 +64,7 @@ pub const SNAP_RADIUS_M: f64 = 150.0;
 pub const MEETING_RADIUS_M: f64 = 2_000.0;
 
 /// The speed between a point and its street, in metres per second, as on a driveway.
-pub const ACCESS_SPEED_M_S: f64 = 5.0;
+pub(crate) const ACCESS_SPEED_M_S: f64 = 5.0;
 
 pub const NODES_FILE: &str = "road-nodes.csv.gz";
 /// The file with the directed edges: `from,to,length_m,time_s`, and optionally `class`, `level`,
@@ -156,7 +156,7 @@ impl RoadGraph {
     /// # Errors
     /// Fails for the same reasons as [`Self::read`].
     pub fn read_with(dir: &Path, learned: Option<&LearnedTimes>) -> Result<Self, GraphError> {
-        let network = read::files(&|name| Rows::open(&dir.join(name)))?;
+        let network = read::files(&|name| Rows::open(&dir.join(name), &[]))?;
         Ok(network.prepare(Some(dir), learned))
     }
 

@@ -24,7 +24,6 @@ use junction::Junction;
 
 /// A route with its turns.
 #[derive(Debug, Clone, PartialEq, Default)]
-#[non_exhaustive]
 pub struct Directions {
     pub line: Vec<Point>,
     /// From [`TurnKind::Depart`] to [`TurnKind::Arrive`]. There are none if the line leaves the
@@ -43,7 +42,6 @@ impl Directions {
 
 /// A manoeuvre on a route.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct Turn {
     pub kind: TurnKind,
     /// `None` for the departure and the arrival.
@@ -59,7 +57,6 @@ pub struct Turn {
 }
 
 text_enum! {
-    #[non_exhaustive]
     pub enum TurnKind {
         Depart = "depart",
         Arrive = "arrive",
@@ -89,7 +86,6 @@ text_enum! {
 
 text_enum! {
     /// The direction of a manoeuvre.
-    #[non_exhaustive]
     pub enum Modifier {
         UTurn = "uturn",
         SharpRight = "sharp right",

@@ -3,9 +3,8 @@
 
 use std::fmt;
 
+use hexcab_table::{ReadError, Rows};
 use serde::{Deserialize, Serialize};
-
-use crate::rows::{ReadError, Rows};
 
 pub const HOURS_PER_WEEK: usize = 168;
 

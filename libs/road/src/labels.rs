@@ -144,13 +144,8 @@ impl HubLabels {
         }
     }
 
-    pub fn node_count(&self) -> usize {
+    pub(crate) fn node_count(&self) -> usize {
         self.hub_nodes.len()
-    }
-
-    /// The mean number of hubs per junction and direction.
-    pub fn mean_size(&self) -> f64 {
-        (self.out.hubs.len() + self.into.hubs.len()) as f64 / (2 * self.node_count().max(1)) as f64
     }
 
     /// The driving time between two junctions without the traffic factor, or [`NO_ROUTE`].

@@ -3,6 +3,13 @@
 //! The rides are routed, and [`fit`] adjusts the factors of hours and streets to their durations.
 //! Other times give other routes, so this is done again.
 //!
+//! A street's time is its map time, multiplied by factors for the city, its class, its H3 cells of
+//! resolution 7 to 9, the street itself, and the hour of the week (after Bertsimas and others,
+//! "Travel Time Estimation in the Age of Big Data", 2019). The fit has a penalty towards 1, caps
+//! errors at 15 %, and ignores rides that are off by a factor of four. Times are then scaled so
+//! that half of the rides take longer. The promised duration comes from rides that the fit has not
+//! seen: the newest ones, or with fewer than 10,000 rides each fifth in turn.
+//!
 //! Invariant: new times are returned only if they predict the newest rides better than the present
 //! times. Neither of the two has been fitted to these rides when they are compared.
 
@@ -23,7 +30,7 @@ use fit::Fit;
 /// The minimum number of rides on the map.
 pub const RIDES_MIN: usize = 400;
 /// The minimum number of rides that the present times were not learned from.
-pub const NEW_RIDES_MIN: usize = 100;
+pub(crate) const NEW_RIDES_MIN: usize = 100;
 /// The share of the rides on which new times are tested.
 const TESTED_SHARE: f64 = 0.15;
 /// The share of the rides for which the promised time holds.

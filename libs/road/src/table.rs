@@ -484,7 +484,7 @@ mod tests {
             )
         });
         let factors =
-            HourFactors::read(crate::rows::Rows::from_text("speed.csv", &text).unwrap()).unwrap();
+            HourFactors::read(hexcab_table::Rows::from_text("speed.csv", &text).unwrap()).unwrap();
         let table = CellTable::new(
             cells.clone(),
             vec![None; cells.len() * cells.len()],

@@ -3,7 +3,8 @@
 
 use std::{path::PathBuf, time::Instant};
 
-use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes, rows::Rows};
+use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes};
+use hexcab_table::Rows;
 use hexcab_types::Point;
 
 const FRIDAY_17: HourOfWeek = HourOfWeek::of_day(5, 17);
@@ -28,7 +29,7 @@ struct Ride {
 
 /// Every two-hundredth ride within the area of the graph.
 fn rides(dir: &std::path::Path) -> Vec<Ride> {
-    let mut rows = Rows::open(&dir.join("trips-0517-0530.csv.gz")).unwrap();
+    let mut rows = Rows::open(&dir.join("trips-0517-0530.csv.gz"), &[]).unwrap();
     let column = |rows: &Rows, name| rows.column(name).unwrap();
     let [utc, lat, lon, to_lat, to_lon, duration, in_graph] = [
         "pickup_utc",

@@ -9,9 +9,6 @@ use opentelemetry::{
 use tracing::Span;
 use tracing_opentelemetry::OpenTelemetrySpanExt as _;
 
-/// The header's name, in HTTP, gRPC and Kafka.
-pub const TRACEPARENT: &str = "traceparent";
-
 /// Adds an attribute to the current span, which need not have declared it.
 pub fn annotate(key: &'static str, value: impl Into<opentelemetry::Value>) {
     Span::current().set_attribute(key, value);

@@ -2,13 +2,13 @@
 //!
 //! - [`init`] installs everything. Call it once per process, inside the Tokio runtime: a batch
 //!   exporter that is created outside of it silently loses every span.
-//! - [`context`] reads and writes trace contexts as text.
+//! - `context` reads and writes trace contexts as text.
 //! - [`metrics`] has counters, gauges and histograms; [`process`] measures the process itself.
 //! - `export` sends everything in batches over OTLP.
-//! - [`log`] formats log lines: text on a terminal, JSON with trace ids elsewhere. `repeats` counts
+//! - `log` formats log lines: text on a terminal, JSON with trace ids elsewhere. `repeats` counts
 //!   repeated warnings instead of writing each.
 
-pub mod context;
+mod context;
 mod export;
 mod log;
 pub mod metrics;

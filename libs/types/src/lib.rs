@@ -4,26 +4,26 @@
 //! - [`id`] has a type for each kind of id; [`email`] has e-mail addresses.
 //! - [`place`] has points on earth in units of 1e-7 degrees, their distance, and H3 cells
 //!   ([`Cell`]).
-//! - [`money`] has amounts in integer minor units with a currency.
-//! - [`billing`] has to whom a ride on account is billed, and the prices of a customer.
-//! - [`needs`] has what a vehicle offers and what a request needs.
-//! - [`operator_role`] has what operators do.
-//! - [`quote`] has the claims of a signed quote, which pricing writes and trip reads.
+//! - `money` has amounts in integer minor units with a currency.
+//! - `billing` has to whom a ride on account is billed, and the prices of a customer.
+//! - `needs` has what a vehicle offers and what a request needs.
+//! - `operator_role` has what operators do.
+//! - `quote` has the claims of a signed quote, which pricing writes and trip reads.
 //! - [`time`] has the [`Timestamp`] in UTC and microseconds.
-//! - [`page`] has the pages of lists, and [`request`] the key of an idempotent request.
+//! - `page` has the pages of lists, and `request` the key of an idempotent request.
 //! - [`text_enum!`] declares an enum whose values have a text.
 
-pub mod billing;
+mod billing;
 pub mod conventions;
 pub mod email;
 pub mod id;
-pub mod money;
-pub mod needs;
-pub mod operator_role;
-pub mod page;
+mod money;
+mod needs;
+mod operator_role;
+mod page;
 pub mod place;
-pub mod quote;
-pub mod request;
+mod quote;
+mod request;
 mod text;
 pub mod time;
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::text_enum;
+use crate::{OperatorId, text_enum};
 
 text_enum! {
     /// What an operator does. Who has several roles at the provider of the single sign-on gets the
@@ -18,5 +18,12 @@ text_enum! {
         Dispatcher = "DISPATCHER",
         /// Changes nothing.
         Viewer = "VIEWER",
+    }
+}
+
+impl OperatorRole {
+    /// The subject of a token for an operator in this role: `roles/dispatcher/operators/{uuid}`.
+    pub fn subject(self, operator: OperatorId) -> String {
+        format!("roles/{}/{}", self.as_str().to_lowercase(), operator.name())
     }
 }

@@ -30,7 +30,7 @@ pub fn parse(flag: &str, text: &str, city: &City) -> anyhow::Result<Timestamp> {
         )
     })?;
     let zoned = city
-        .calendar()
+        .time_zone
         .from_local_datetime(&local)
         .earliest()
         .with_context(|| {

@@ -159,17 +159,11 @@ impl ShownCities {
 }
 
 impl ShownCity {
-    /// # Errors
-    /// Fails when the rules of the city cannot be read.
-    pub fn load(folder_or_id: &str, clock: &Clock) -> anyhow::Result<Self> {
-        Self::load_with_data(folder_or_id, None, clock)
-    }
-
-    /// Like [`Self::load`], with the street graph of a data folder.
+    /// Loads the rules, and the street graph if there is a data folder.
     ///
     /// # Errors
     /// Fails when the rules or the street graph cannot be read.
-    pub fn load_with_data(
+    pub fn load(
         folder_or_id: &str,
         data_dir: Option<&Path>,
         clock: &Clock,
@@ -202,8 +196,8 @@ impl ShownCity {
     /// Returns the error as text if the file cannot be read.
     pub fn places(&self) -> Result<Option<&Places>, &str> {
         let read = || {
-            let (places, problems) = Places::load_with_problems(&self.0.folder_or_id)
-                .map_err(|error| error.to_string())?;
+            let (places, problems) =
+                Places::load(&self.0.folder_or_id).map_err(|error| error.to_string())?;
             for error in problems {
                 tracing::warn!(%error, "the address search lacks some of the fleet's own places");
             }
@@ -323,7 +317,7 @@ mod tests {
 
     #[test]
     fn the_watched_cells_contain_the_city_and_its_airport() {
-        let cells = ShownCity::load("sf", &Clock::system())
+        let cells = ShownCity::load("sf", None, &Clock::system())
             .unwrap()
             .watched_cells();
         let contains = |lat, lon| {

@@ -68,7 +68,7 @@ impl Feed {
         // Hours begin at the full hour of local time, which differs from UTC by half an hour in
         // some cities.
         let hour = |at: Timestamp| {
-            let local = at.with_timezone(&city.calendar());
+            let local = at.with_timezone(&city.time_zone);
             let into =
                 Duration::minutes(local.minute().into()) + Duration::seconds(local.second().into());
             at - into

@@ -11,7 +11,6 @@ const NAME_MAX: usize = 60;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-#[non_exhaustive]
 pub struct Brand {
     /// Up to 60 characters; a home screen shows about 12. If it is empty, the apps have the name of
     /// the company, or else of the city.

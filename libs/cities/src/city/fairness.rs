@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct FairnessRules {
     /// A driver who has earned less per hour online than their colleagues counts as up to this many
     /// seconds nearer, and one who has earned more as up to half as many farther. At most 600; 0

@@ -1,12 +1,11 @@
 //! How long drivers may work: the limits of a city, and what is left of them.
 
+use crate::Tz;
 use chrono::{Datelike as _, Days, NaiveDate, TimeDelta, TimeZone as _};
-use chrono_tz::Tz;
 use hexcab_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::check::{CheckResult, within};
-use crate::TzExt as _;
 
 const DAY_S: u32 = 86_400;
 const WEEK_S: u32 = 7 * DAY_S;
@@ -233,7 +232,7 @@ fn week_left(
     now: Timestamp,
     zone: Tz,
 ) -> WorkLeft {
-    let today = now.with_timezone(&zone.calendar()).date_naive();
+    let today = now.with_timezone(&zone).date_naive();
     let monday = today - Days::new(today.weekday().num_days_from_monday().into());
     let worked_s = total_s(spans, start_of(monday, zone), now);
     let left_s = (i64::from(max_s) - worked_s).max(0);
@@ -248,7 +247,7 @@ fn start_of(day: NaiveDate, zone: Tz) -> Timestamp {
     // Some zones set their clocks forward at midnight, so that the day begins at 1:00.
     (0..24)
         .filter_map(|hour| day.and_hms_opt(hour, 0, 0))
-        .find_map(|time| zone.calendar().from_local_datetime(&time).earliest())
+        .find_map(|time| zone.from_local_datetime(&time).earliest())
         .map_or(Timestamp::MIN_UTC, |start| start.to_utc())
 }
 
@@ -409,7 +408,11 @@ mod tests {
         };
         // The first day is a Thursday, so Monday begins in New York at hour 101.
         let work = [0, 24].map(|start| span((start, 0), (start + 10, 0), true));
-        let left = |now| rules.left(&work, now, Tz::America__New_York).unwrap();
+        let left = |now| {
+            rules
+                .left(&work, now, Tz::named("America/New_York"))
+                .unwrap()
+        };
         assert_eq!(left(at(33, 0)).left_s, 3_600);
         let reached = left(at(100, 0));
         assert_eq!((reached.left_s, reached.continue_at), (0, Some(at(101, 0))));

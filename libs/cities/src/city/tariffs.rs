@@ -206,7 +206,7 @@ impl Tariff {
 impl City {
     /// A time as the clocks of the city show it.
     pub fn local_time(&self, at: Timestamp) -> LocalTime {
-        LocalTime::new(at.with_timezone(&self.calendar()).naive_local())
+        LocalTime::new(at.with_timezone(&self.time_zone).naive_local())
     }
 
     pub fn tariffs_of(

@@ -13,9 +13,10 @@ use anyhow::Context as _;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use hexcab_chassis::{Clock, Schedule, Tasks};
 use hexcab_road::{
-    GraphError, HourOfWeek, LearnedTimes, Leg, Origin, OutlyingRoads, ReadError, RoadGraph,
-    RoadTimes, Route, graph::OpenStreets, guidance::Directions, learned::LEARNED_FILE,
+    GraphError, HourOfWeek, LearnedTimes, Leg, Origin, OutlyingRoads, RoadGraph, RoadTimes, Route,
+    graph::OpenStreets, guidance::Directions, learned::LEARNED_FILE,
 };
+use hexcab_table::ReadError;
 use hexcab_types::{Point, Timestamp};
 
 use super::{Followed, READ_EVERY, RulesFile};
@@ -36,13 +37,14 @@ pub struct StreetFolders {
 }
 
 impl StreetFolders {
-    /// The graph is that of the data folder, or else the city's own. `None` if neither has one.
-    pub fn find(folder_or_id: &str, data_dir: Option<&Path>) -> Option<Self> {
-        let own = (!BUILT_IN.contains(&folder_or_id)).then(|| Path::new(folder_or_id));
+    fn find(folder_or_id: &str, data_dir: Option<&Path>) -> Option<Self> {
+        let is_built_in = BUILT_IN.contains(&folder_or_id);
+        let own = (!is_built_in).then(|| Path::new(folder_or_id));
         let graph = data_dir
             .into_iter()
             .chain(own)
-            .find(|dir| RoadGraph::is_in(dir))?;
+            .find(|dir| RoadGraph::is_in(dir))
+            .or_else(|| is_built_in.then(|| Path::new("")))?;
         Some(Self {
             graph: graph.to_owned(),
             city: RulesFile::find(folder_or_id).folder().map(Path::to_owned),
@@ -70,13 +72,6 @@ impl StreetFolders {
         }
     }
 
-    fn built_in(id: &str) -> Option<Self> {
-        BUILT_IN.contains(&id).then(|| Self {
-            graph: PathBuf::new(),
-            city: RulesFile::find(id).folder().map(Path::to_owned),
-        })
-    }
-
     fn graph_on_disk(&self) -> Option<&PathBuf> {
         Some(&self.graph).filter(|dir| !dir.as_os_str().is_empty())
     }
@@ -99,7 +94,6 @@ struct Shared {
 }
 
 /// Where drives beyond the street graph are estimated.
-#[derive(Default)]
 struct Surroundings {
     town: Option<Area>,
     outlying_areas: Vec<(Point, f64)>,
@@ -114,19 +108,12 @@ impl Surroundings {
 }
 
 impl CurrentRoads {
-    /// Reads the graph, which takes about a second. Closures apply from [`Self::follow_in`] on.
+    /// The streets of a city and its outlying areas. The graph is that of the data folder, or else
+    /// the city's own, which can be built in. `None` if there is none. Reading takes about a
+    /// second. Closures apply from [`Self::follow_in`] on.
     ///
     /// # Errors
     /// Fails if the graph, the learned times or the closures are invalid.
-    pub fn load(folders: StreetFolders) -> anyhow::Result<Self> {
-        Self::with_surroundings(folders, Surroundings::default())
-    }
-
-    /// The streets of a city and its outlying areas. The graph is that of the data folder, or else
-    /// the city's own, which can be built in. `None` if there is none.
-    ///
-    /// # Errors
-    /// Fails for the same reasons as [`Self::load`].
     pub fn find(folder_or_id: &str, data_dir: Option<&Path>) -> anyhow::Result<Option<Self>> {
         let folder = Folder::named(folder_or_id);
         let surroundings = Surroundings {
@@ -134,15 +121,11 @@ impl CurrentRoads {
             outlying_areas: folder.outlying_areas(),
         };
         StreetFolders::find(folder_or_id, data_dir)
-            .or_else(|| StreetFolders::built_in(folder_or_id))
-            .map(|folders| Self::with_surroundings(folders, surroundings))
+            .map(|folders| Self::load(folders, surroundings))
             .transpose()
     }
 
-    fn with_surroundings(
-        folders: StreetFolders,
-        surroundings: Surroundings,
-    ) -> anyhow::Result<Self> {
+    fn load(folders: StreetFolders, surroundings: Surroundings) -> anyhow::Result<Self> {
         let graph =
             follow_graph(folders.clone()).with_context(|| match folders.graph_on_disk() {
                 Some(dir) => format!("cannot load the street graph in {}", dir.display()),

@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use hexcab_road::ReadError;
+use hexcab_table::ReadError;
 
 use crate::{city::CITY_FILE, folder::Folder};
 

@@ -67,7 +67,7 @@ mod tests {
     use hexcab_types::{FeatureSet, Journey as Details, Point, PriceTerms, Timestamp};
 
     use super::*;
-    use crate::{City, Journey, MeterRules, fare::Ride};
+    use crate::{City, Journey, city::MeterRules, fare::Ride};
 
     const SURGING: Ride = Ride {
         distance_m: 10_000,

@@ -28,6 +28,7 @@ impl<T: PartialEq> Weighted<T> {
     }
 
     /// The item's share of all weights, or 0 if it is not in the list.
+    #[cfg(test)]
     pub(super) fn share(&self, item: &T) -> f64 {
         let Some(at) = self.items.iter().position(|other| other == item) else {
             return 0.0;

@@ -1,10 +1,7 @@
 //! Reads a matrix from a CSV file. Each row belongs to a cell, and each column to an hour or a
 //! cell. An empty field means that there is no value.
 
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Rows},
-};
+use hexcab_table::{Column, ReadError, Rows};
 use hexcab_types::Cell;
 
 /// A row: its cell, and the value of each column.

@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use hexcab_road::{
-    CellTable, HourFactors, HourOfWeek, Leg, ReadError,
-    rows::{Column, Row, Rows},
-};
+use hexcab_road::{CellTable, HourFactors, HourOfWeek, Leg};
+use hexcab_table::{Column, ReadError, Row, Rows};
 use hexcab_types::{Cell, Point};
 
 use super::{Profile, ProfileError, Supply, draw::Weighted, file, matrix};

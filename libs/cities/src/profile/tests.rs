@@ -23,7 +23,7 @@ const BUILT_IN_FILES: [&str; 9] = [
 ];
 
 fn sf() -> Profile {
-    Profile::built_in("sf").unwrap()
+    Profile::load("sf").unwrap()
 }
 
 fn rng() -> ChaCha8Rng {
@@ -34,7 +34,7 @@ fn rng() -> ChaCha8Rng {
 #[test]
 fn every_built_in_profile_can_be_read_and_is_not_empty() {
     for id in crate::BUILT_IN {
-        let profile = Profile::built_in(id).unwrap();
+        let profile = Profile::load(id).unwrap();
         let hours_with_rides = HourOfWeek::all()
             .filter(|&hour| profile.rides_per_hour(hour) > 0.0)
             .count();
@@ -49,10 +49,6 @@ fn every_built_in_profile_can_be_read_and_is_not_empty() {
         );
         assert!(!profile.source().is_empty(), "{id}");
     }
-    assert!(matches!(
-        Profile::built_in("atlantis"),
-        Err(ProfileError::NotBuiltIn(_))
-    ));
 }
 
 #[test]
@@ -119,7 +115,8 @@ fn drawn_origins_and_destinations_follow_the_figures() {
             .or_default() += 1;
     }
     assert!(to.iter().all(|(cell, drawn)| {
-        (f64::from(*drawn) / f64::from(DRAWS) - profile.flow(busiest, *cell)).abs() < 0.02
+        (f64::from(*drawn) / f64::from(DRAWS) - profile.destinations[&busiest].share(cell)).abs()
+            < 0.02
     }));
 }
 
@@ -161,7 +158,6 @@ fn a_cell_of_another_city_has_no_rides_and_no_places() {
     let mut rng = rng();
     let elsewhere = Point::from_degrees(48.85, 2.35).unwrap().cell(8).unwrap();
     assert_eq!(profile.draw_place(elsewhere, &mut rng), None);
-    assert_eq!(profile.flow(elsewhere, elsewhere), 0.0);
     assert!(
         profile.draw_destination(elsewhere, &mut rng).is_some(),
         "the destinations of all rides are used"
@@ -184,7 +180,7 @@ fn folder_with(name: &str, change: impl Fn(&str) -> String) -> tempfile::TempDir
 #[test]
 fn a_profile_read_from_disk_is_the_built_in_one() {
     let dir = folder_with("", str::to_owned);
-    let disk = Profile::read(dir.path()).unwrap();
+    let disk = Profile::load(dir.path().to_str().unwrap()).unwrap();
     let built_in = sf();
     assert!(disk.cells().eq(built_in.cells()));
     assert_eq!(
@@ -243,13 +239,19 @@ fn the_error_for_an_invalid_file_names_it() {
     ];
     for (name, change) in cases {
         let dir = folder_with(name, change);
-        let error = Profile::read(dir.path()).err().expect(name).to_string();
+        let error = Profile::load(dir.path().to_str().unwrap())
+            .err()
+            .expect(name)
+            .to_string();
         assert!(error.contains("profile/"), "{name}: {error}");
         println!("{error}");
     }
     let dir = folder_with("", str::to_owned);
     std::fs::remove_file(dir.path().join("profile").join(file::STARTS)).unwrap();
-    let error = Profile::read(dir.path()).err().unwrap().to_string();
+    let error = Profile::load(dir.path().to_str().unwrap())
+        .err()
+        .unwrap()
+        .to_string();
     assert!(error.contains(file::STARTS), "{error}");
 }
 

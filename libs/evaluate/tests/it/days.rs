@@ -1,11 +1,9 @@
 //! Tests the simulation of days in a small town.
 
 use chrono::{NaiveTime, TimeDelta};
-use chrono_tz::Tz;
-use hexcab_cities::{City, forecast::day_time, replay::LastPositions};
+use hexcab_cities::{City, Tz, forecast::day_time, replay::LastPositions};
 use hexcab_evaluate::{
-    Evaluation, Part, Report, ReportLine,
-    run::EvaluateError,
+    EvaluateError, Evaluation, Part, Report, ReportLine,
     scenario::{RoadNetwork, Scenario},
     sim::Rules,
 };
@@ -439,7 +437,11 @@ fn traffic_factors_follow_the_local_hour_in_every_time_zone() {
     let speeds = format!("hour_of_week,time_factor\n{factors}");
     std::fs::write(dir.path().join("speed-profile.csv"), speeds).unwrap();
     let network = RoadNetwork::new(RoadGraph::read(dir.path()).unwrap());
-    for zone in [Tz::Asia__Kolkata, Tz::Asia__Kathmandu, Tz::Europe__Berlin] {
+    for zone in [
+        Tz::named("Asia/Kolkata"),
+        Tz::named("Asia/Kathmandu"),
+        Tz::named("Europe/Berlin"),
+    ] {
         let city = City {
             time_zone: zone,
             ..City::built_in("sf").unwrap()

@@ -1,12 +1,10 @@
 //! Reads the roads that meet the graph and are no part of it, such as a one-way street that leaves
 //! the map. No route uses them, but a driver sees them, and counts them as exits.
 
+use hexcab_table::{ReadError, Rows};
 use hexcab_types::Point;
 
-use crate::{
-    guidance::junction::RoadClass,
-    rows::{ReadError, Rows},
-};
+use crate::guidance::junction::RoadClass;
 
 pub(super) struct Branch {
     /// A point of a street's line.

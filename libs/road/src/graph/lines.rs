@@ -135,7 +135,7 @@ impl Network<'_> {
         let is_at_grade = |segment: &&Segment| lines[segment.data.0].is_at_grade;
         for one in segments.iter().filter(is_at_grade) {
             let others = segments
-                .locate_in_envelope_intersecting(&one.envelope())
+                .locate_in_envelope_intersecting(one.envelope())
                 .filter(|other| other.data.0 > one.data.0)
                 .filter(is_at_grade);
             for other in others {

@@ -9,7 +9,6 @@ const HOURS_PENALTY_S: u16 = 7_200;
 
 /// The column `restriction` of the edges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum StreetRestriction {
     /// Only for rides that begin or end there.
     Destination,

@@ -2,6 +2,7 @@
 
 use std::{collections::HashMap, io::ErrorKind};
 
+use hexcab_table::{Column, ReadError, Row, Rows};
 use hexcab_types::Point;
 
 use super::{
@@ -11,10 +12,7 @@ use super::{
     prepare::StreetNetwork,
     streets::{Boarding, StreetTags},
 };
-use crate::{
-    hours::HourFactors,
-    rows::{Column, ReadError, Row, Rows},
-};
+use crate::hours::HourFactors;
 
 pub(super) fn files(
     open: &dyn Fn(&str) -> Result<Rows, ReadError>,

@@ -206,14 +206,14 @@ impl Streets {
     /// point on any street.
     pub(super) fn nearest(&self, point: Point, radius_m: f64) -> Option<Snapped> {
         let at = self.plane.flat(point);
-        let nearest = self.segments.nearest_neighbor(&at)?;
+        let nearest = self.segments.nearest_neighbor(at)?;
         let snapped = self.snapped(nearest, point);
         if nearest.data.boarding == Boarding::Public {
             return Some(snapped);
         }
         let within = |radius_m: f64, is_wanted: fn(Boarding) -> bool| {
             self.segments
-                .nearest_neighbor_iter(&at)
+                .nearest_neighbor_iter(at)
                 .map(|segment| (segment.data.boarding, self.snapped(segment, point)))
                 .take_while(|(_, snapped)| snapped.distance_m <= radius_m)
                 .find(|(boarding, _)| is_wanted(*boarding))
@@ -230,7 +230,7 @@ impl Streets {
 
     /// The nearest street within a radius, whether people can board there or not.
     pub(super) fn street_at(&self, point: Point, radius_m: f64) -> Option<u32> {
-        let nearest = self.segments.nearest_neighbor(&self.plane.flat(point))?;
+        let nearest = self.segments.nearest_neighbor(self.plane.flat(point))?;
         let snapped = self.snapped(nearest, point);
         (snapped.distance_m <= radius_m).then_some(snapped.street)
     }

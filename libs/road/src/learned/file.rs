@@ -9,13 +9,11 @@ use std::{
     path::Path,
 };
 
+use hexcab_table::{Column, ReadError, Row, Rows};
 use hexcab_types::Timestamp;
 
 use super::{Group, LearnedTimes};
-use crate::{
-    hours::{HourFactors, HourOfWeek},
-    rows::{Column, ReadError, Row, Rows},
-};
+use crate::hours::{HourFactors, HourOfWeek};
 
 /// The file beside the street graph.
 pub const LEARNED_FILE: &str = "learned-times.csv";
@@ -30,7 +28,7 @@ impl LearnedTimes {
     pub fn read(dir: &Path) -> Result<Option<Self>, ReadError> {
         let path = dir.join(LEARNED_FILE);
         path.is_file()
-            .then(|| Self::from_rows(Rows::open(&path)?))
+            .then(|| Self::from_rows(Rows::open(&path, &[])?))
             .transpose()
     }
 

@@ -10,8 +10,7 @@
 use std::{io, path::Path};
 
 use chrono::{Datelike as _, Timelike as _};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes as _, graph::SPEED_FILE};
 use hexcab_types::{Point, Timestamp};
 
@@ -78,7 +77,7 @@ pub fn flat() -> Factors {
 
 /// The hour of the week at a given time.
 pub fn hour_of(at: Timestamp, zone: Tz) -> HourOfWeek {
-    let local = at.with_timezone(&zone.calendar());
+    let local = at.with_timezone(&zone);
     HourOfWeek::of_day(local.weekday().num_days_from_sunday(), local.hour())
 }
 

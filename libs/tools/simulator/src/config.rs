@@ -3,10 +3,9 @@
 use std::{path::PathBuf, str::FromStr, time::Duration};
 
 use chrono::{NaiveDateTime, TimeDelta, TimeZone as _};
-use chrono_tz::Tz;
 use clap::Parser;
 use hexcab_chassis::ClockConfig;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_market::people::Assumptions;
 use hexcab_types::Timestamp;
 
@@ -207,7 +206,7 @@ impl Flags {
     /// # Errors
     /// When the local time does not exist because clocks are set forward.
     pub fn from_in(&self, zone: Tz) -> Result<Timestamp, String> {
-        let at = zone.calendar().from_local_datetime(&self.from).earliest();
+        let at = zone.from_local_datetime(&self.from).earliest();
         at.map(|at| at.to_utc())
             .ok_or_else(|| format!("--from {}: this time does not exist in {zone}, because clocks are set forward; choose another time", self.from))
     }
@@ -302,7 +301,7 @@ mod tests {
         let flags = flags(&[]).unwrap();
         assert_eq!(flags.window, CityDuration(TimeDelta::minutes(60)));
         assert_eq!(flags.drain, CityDuration(TimeDelta::minutes(45)));
-        let from = flags.from_in(Tz::America__Los_Angeles).unwrap();
+        let from = flags.from_in(Tz::named("America/Los_Angeles")).unwrap();
         assert_eq!(from, "2008-05-31T00:00:00Z".parse::<Timestamp>().unwrap());
         assert_eq!(flags.drivers, None);
     }
@@ -345,7 +344,7 @@ mod tests {
         let flags = flags(&["--from=2008-03-09T02:30"]).unwrap();
         assert!(
             flags
-                .from_in(Tz::America__Los_Angeles)
+                .from_in(Tz::named("America/Los_Angeles"))
                 .unwrap_err()
                 .contains("does not exist")
         );

@@ -6,8 +6,7 @@ use std::{
     time::Duration,
 };
 
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_types::Timestamp;
 
 use crate::{simulation::Simulation, statistics::Snapshot};
@@ -62,7 +61,7 @@ fn line(snapshot: &Snapshot, at: Timestamp, zone: Tz) -> String {
         .map_or_else(|| "–".to_owned(), |s| format!("{s:.0} s"));
     format!(
         "{}  online {}  waiting {}  on the way {}  riding {}  done {}  cancelled {}  expired {}  match p50 {matching}",
-        at.with_timezone(&zone.calendar()).format("%a %H:%M:%S"),
+        at.with_timezone(&zone).format("%a %H:%M:%S"),
         snapshot.online,
         snapshot.waiting,
         snapshot.driver_coming,
@@ -105,7 +104,7 @@ mod tests {
         };
         let at = "2008-05-31T00:02:03Z".parse().unwrap();
         assert_eq!(
-            line(&snapshot, at, Tz::America__Los_Angeles),
+            line(&snapshot, at, Tz::named("America/Los_Angeles")),
             "Fri 17:02:03  online 321  waiting 4  on the way 0  riding 0  done 7  cancelled 0  expired 0  match p50 6 s"
         );
     }

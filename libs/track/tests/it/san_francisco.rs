@@ -3,7 +3,8 @@
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
-use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes as _, rows::Rows};
+use hexcab_road::{HourOfWeek, RoadGraph, RoadTimes as _};
+use hexcab_table::Rows;
 use hexcab_track::{Fix, Track};
 use hexcab_types::Point;
 use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
@@ -176,7 +177,7 @@ fn more_than_99_percent_of_real_positions_are_kept() {
     let Some(data) = hexcab_fixtures::san_francisco(&[PINGS]) else {
         return;
     };
-    let mut rows = Rows::open(&data.join(PINGS)).unwrap();
+    let mut rows = Rows::open(&data.join(PINGS), &[]).unwrap();
     let columns = ["utc", "driver", "lat", "lon"].map(|name| rows.column(name).unwrap());
     let mut cabs: BTreeMap<u32, Vec<Fix>> = BTreeMap::new();
     while let Some(row) = rows.next_row().unwrap() {

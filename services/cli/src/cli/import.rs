@@ -2,9 +2,8 @@
 
 use std::path::PathBuf;
 
-use chrono_tz::Tz;
 use clap::Args;
-use hexcab_cities::Area;
+use hexcab_cities::{Area, Tz};
 use hexcab_import::recording::{ColumnName, DateOrder};
 use hexcab_types::{CityId, Currency};
 

@@ -11,16 +11,13 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
+use chrono::TimeDelta;
+use hexcab_client::{Login, Role};
 use hexcab_proto::gateway::v1::{
     CreateTripRequest, ListTripsRequest, Trip, WatchTripRequest,
     rider_app_service_client::RiderAppServiceClient,
 };
-use hexcab_simulator::{
-    api::{Role, sign_in::Login},
-    driver::{self, conduct::Controls},
-    simulation::Simulation,
-    supply::{DriverPlan, OnlinePeriod},
-};
+use hexcab_simulator::{Controls, DriverPlan, OnlinePeriod, Simulation, User, run_driver};
 use hexcab_types::{DriverId, Money, Point, Timestamp};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -80,7 +77,7 @@ pub struct Rider {
 impl Cast {
     pub fn new(simulation: Arc<Simulation>, patience: Duration) -> Self {
         let patience = Rc::new(Cell::new(patience));
-        let office = App::new(simulation.client(Role::Operator, 0), Rc::clone(&patience));
+        let office = App::new(simulation.user(Role::Operator, 0), Rc::clone(&patience));
         Self {
             riders: Vec::new(),
             stage: Stage {
@@ -139,12 +136,13 @@ impl Cast {
             start,
         }];
         let controls = Controls::default();
-        self.tasks.spawn(driver::run_controlled(
+        self.tasks.spawn(Box::pin(run_driver(
             simulation,
-            controls.clone(),
+            controls.clone().into(),
             DriverPlan { number, periods },
+            TimeDelta::zero(),
             self.shutdown.child_token(),
-        ));
+        )));
         controls
     }
 
@@ -201,8 +199,7 @@ fn scatter(centre: Point, nth: usize, count: usize) -> Point {
 impl Stage {
     pub fn sign_in(&self, role: Role, id: Uuid) -> App {
         App::new(
-            self.simulation
-                .client_with(role, Login::Id(id), id.as_u64_pair().1),
+            User::new(&self.simulation, role, Login::Id(id), id.as_u64_pair().1),
             Rc::clone(&self.patience),
         )
     }
@@ -220,7 +217,7 @@ impl Stage {
     }
 
     pub fn local_time(&self, at: Timestamp) -> String {
-        at.with_timezone(&self.simulation.city.calendar())
+        at.with_timezone(&self.simulation.city.time_zone)
             .time()
             .format("%T")
             .to_string()

@@ -15,7 +15,7 @@ use anyhow::Context as _;
 use chrono::{TimeDelta, Timelike as _};
 use hexcab_chassis::{Clock, Priority, Schedule, Tasks};
 use hexcab_cities::{
-    City, Forecast, TzExt as _,
+    City, Forecast,
     forecast::{DAY_BEGINS_H, day_of},
 };
 use hexcab_types::Timestamp;
@@ -79,8 +79,7 @@ impl Learning {
 
     async fn start_if_due(self: Arc<Self>, city: ShownCity, folder: JournalFolder) {
         let zone = city.rules().time_zone;
-        let is_night =
-            NIGHT_HOURS.contains(&self.clock.now().with_timezone(&zone.calendar()).hour());
+        let is_night = NIGHT_HOURS.contains(&self.clock.now().with_timezone(&zone).hour());
         if is_night && let Err(problem) = self.start(city, folder, Trigger::Night).await {
             tracing::debug!(error = problem.detail, "the city does not learn tonight");
         }

@@ -101,7 +101,7 @@ pub fn render(receipt: &Receipt, addresses: &Addresses, locale: &Locale) -> Stri
 
 fn receipt_content(receipt: &Receipt, addresses: &Addresses, locale: &Locale) -> String {
     let texts = &locale.texts;
-    let zone = receipt.time_zone.parse().unwrap_or(chrono_tz::UTC);
+    let zone = receipt.time_zone.parse().unwrap_or(hexcab_cities::Tz::UTC);
     let title = title(receipt, texts);
     let company = receipt.company.clone().unwrap_or_default();
     let issued = locale.date(receipt.issue_time, zone);
@@ -292,7 +292,7 @@ fn tax_name(receipt: &Receipt, locale: &Locale) -> String {
 }
 
 /// What happened after the receipt was issued: a tip, refunds and corrections.
-fn later(receipt: &Receipt, locale: &Locale, zone: chrono_tz::Tz) -> String {
+fn later(receipt: &Receipt, locale: &Locale, zone: hexcab_cities::Tz) -> String {
     let texts = &locale.texts;
     let mut notes = String::new();
     if let Some(tip) = &receipt.tip {

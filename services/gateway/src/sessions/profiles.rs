@@ -433,7 +433,7 @@ impl Profiles {
         {
             expiry.check(
                 Clock::system().now(),
-                || self.shifts.calendar(city),
+                || self.shifts.time_zone(city),
                 || self.shifts.start(driver, city),
             )?;
         }

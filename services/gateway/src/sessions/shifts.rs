@@ -14,7 +14,7 @@ use std::{sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
 use hexcab_chassis::Clock;
-use hexcab_cities::{Calendar, ShiftLimit, ShiftRules, WorkLeft, WorkSpan};
+use hexcab_cities::{ShiftLimit, ShiftRules, Tz, WorkLeft, WorkSpan};
 use hexcab_proto::location::v1::{DriverStatus, Ping};
 use hexcab_types::{DriverId, Timestamp};
 use parking_lot::Mutex;
@@ -199,8 +199,8 @@ impl Shifts {
         city.shifts.left(&spans, now, city.time_zone)
     }
 
-    pub(super) fn calendar(&self, city: &str) -> Option<Calendar> {
-        Some(self.cities.get(city)?.rules().calendar())
+    pub(super) fn time_zone(&self, city: &str) -> Option<Tz> {
+        Some(self.cities.get(city)?.rules().time_zone)
     }
 
     /// When the driver's current shift began.

@@ -44,7 +44,7 @@ async fn handler(db: &TestDb) -> TripHandler {
     let store = Store::new(pg);
     let city = hexcab_cities::City::built_in("sf").unwrap();
     let roads =
-        hexcab_cities::road_times(&hexcab_cities::Profile::built_in("sf").unwrap(), None).unwrap();
+        hexcab_cities::road_times(&hexcab_cities::Profile::load("sf").unwrap(), None).unwrap();
     let state = CityState::new(CityRules::new(city).into(), roads, "sf");
     let cities = Cities::from_iter([(state.id.clone(), state)]);
     TripHandler { cities, store }

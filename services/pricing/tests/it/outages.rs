@@ -23,7 +23,7 @@ use crate::test_service::quote_request;
 
 fn api(pg: Pg) -> PricingApi {
     let rules = CityRules::new(City::built_in("sf").unwrap());
-    let roads = road_times(&Profile::built_in("sf").unwrap(), None).unwrap();
+    let roads = road_times(&Profile::load("sf").unwrap(), None).unwrap();
     let state = CityState::new(rules.into(), roads, "sf");
     let (private_key, _) = generate_keys().unwrap();
     PricingApi::new(QuoteService {

@@ -6,9 +6,9 @@ use async_trait::async_trait;
 use hexcab_bus::{Consumer, Failure, Handler, Incoming, topic};
 use hexcab_chassis::{Clock, Readiness};
 use hexcab_cities::{City, Profile, road_times};
+use hexcab_market::surge::Counts;
 use hexcab_pricing::{
     city_state::{Cities, CityRules, CityState, Supply},
-    domain::surge::Counts,
     events,
     store::{DATABASE, Store, SurgeRun},
     surge_task::SurgeTask,
@@ -173,7 +173,7 @@ async fn surge_continues_if_a_process_starts_shortly_before_the_next_computation
     let mut multipliers = Vec::new();
     for has_supply in [true, false, true] {
         let rules = CityRules::new(City::built_in("sf").unwrap());
-        let roads = road_times(&Profile::built_in("sf").unwrap(), None).unwrap();
+        let roads = road_times(&Profile::load("sf").unwrap(), None).unwrap();
         let state = CityState::new(rules.into(), roads, "sf");
         let city = state.id.clone();
         if has_supply {

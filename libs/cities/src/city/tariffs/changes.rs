@@ -102,13 +102,13 @@ impl City {
     }
 
     /// The first moment of a date.
-    pub fn begin_of(&self, date: NaiveDate) -> Timestamp {
+    pub(crate) fn begin_of(&self, date: NaiveDate) -> Timestamp {
         let midnight = date.and_time(NaiveTime::MIN);
         // Where clocks are set forward at midnight, the day begins later. No change is longer than
         // a day.
         let quarters = (0..96).map(|quarter| midnight + TimeDelta::minutes(15 * quarter));
         let mut begins =
-            quarters.filter_map(|at| self.calendar().from_local_datetime(&at).earliest());
+            quarters.filter_map(|at| self.time_zone.from_local_datetime(&at).earliest());
         begins
             .next()
             .map_or_else(|| midnight.and_utc(), |begin| begin.to_utc())

@@ -19,14 +19,14 @@ pub struct Hours {
 }
 
 impl Hours {
-    pub const ALL_DAY: Self = Self {
+    pub(crate) const ALL_DAY: Self = Self {
         from: 0,
         until: DAY_MIN,
     };
 
     /// The day on which the period began that contains this time. `None` if the time is outside of
     /// it.
-    pub fn begun_on(self, at: LocalTime) -> Option<NaiveDate> {
+    pub(crate) fn begun_on(self, at: LocalTime) -> Option<NaiveDate> {
         let Self { from, until } = self;
         if from < until {
             return (from..until).contains(&at.minute).then_some(at.date);

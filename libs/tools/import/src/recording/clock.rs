@@ -11,14 +11,9 @@ use std::{
 };
 
 use chrono::{LocalResult, TimeZone as _};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Row},
-};
+use hexcab_cities::Tz;
 use hexcab_table::{
-    DateOrders,
+    Column, DateOrders, ReadError, Row,
     times::{self, DateOrder, ParsedTime, TimeProblem},
 };
 use hexcab_types::Timestamp;
@@ -105,27 +100,25 @@ impl TimeColumn {
                 first: at,
                 second: None,
             },
-            Ok(ParsedTime::Local(local)) => {
-                match self.zone.calendar().from_local_datetime(&local) {
-                    LocalResult::Single(at) => PossibleTimes {
-                        first: at.to_utc(),
-                        second: None,
-                    },
-                    LocalResult::Ambiguous(first, second) => {
-                        self.repeated.set(self.repeated.get() + 1);
-                        PossibleTimes {
-                            first: first.to_utc(),
-                            second: Some(second.to_utc()),
-                        }
-                    }
-                    LocalResult::None => {
-                        let zone = self.zone;
-                        return refuse(&format!(
-                            "a time that exists; the clocks in {zone} were moved forward then"
-                        ));
+            Ok(ParsedTime::Local(local)) => match self.zone.from_local_datetime(&local) {
+                LocalResult::Single(at) => PossibleTimes {
+                    first: at.to_utc(),
+                    second: None,
+                },
+                LocalResult::Ambiguous(first, second) => {
+                    self.repeated.set(self.repeated.get() + 1);
+                    PossibleTimes {
+                        first: first.to_utc(),
+                        second: Some(second.to_utc()),
                     }
                 }
-            }
+                LocalResult::None => {
+                    let zone = self.zone;
+                    return refuse(&format!(
+                        "a time that exists; the clocks in {zone} were moved forward then"
+                    ));
+                }
+            },
             Err(TimeProblem::DateNumber) => {
                 return refuse(
                     "a date and time; the value is an Excel date number, so format the column as text (2024-05-30 08:00:00)",

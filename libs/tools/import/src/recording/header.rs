@@ -1,9 +1,6 @@
 //! Finds the columns in the header of a file.
 
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Row, Rows},
-};
+use hexcab_table::{Column, ReadError, Row, Rows};
 use hexcab_types::Point;
 
 use super::{RecordingError, columns::AcceptedNames, reading::Reading};

@@ -2,8 +2,7 @@
 
 use std::{path::Path, str::FromStr};
 
-use hexcab_road::{ReadError, rows::Rows};
-use hexcab_table::times::DateOrder;
+use hexcab_table::{ReadError, Rows, times::DateOrder};
 
 use super::columns;
 
@@ -60,6 +59,6 @@ impl Reading {
     pub(super) fn open(&self, path: &Path) -> Result<Rows, ReadError> {
         let mut names: Vec<&str> = columns::all_names();
         names.extend(self.columns.iter().map(|column| column.theirs.as_str()));
-        Rows::open_with(path, &names)
+        Rows::open(path, &names)
     }
 }

@@ -3,11 +3,8 @@
 
 use std::path::Path;
 
-use chrono_tz::Tz;
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Row},
-};
+use hexcab_cities::Tz;
+use hexcab_table::{Column, ReadError, Row};
 use hexcab_types::{Point, Timestamp};
 
 pub use super::rows::Ride;

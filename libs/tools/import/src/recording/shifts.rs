@@ -3,11 +3,8 @@
 use std::{collections::HashMap, path::Path};
 
 use chrono::{Duration, TimeDelta};
-use chrono_tz::Tz;
-use hexcab_road::{
-    ReadError,
-    rows::{Column, Row},
-};
+use hexcab_cities::Tz;
+use hexcab_table::{Column, ReadError, Row};
 
 pub use super::rows::Shift;
 use super::{

@@ -3,10 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hexcab_road::{
-    ReadError,
-    rows::{Row, Rows},
-};
+use hexcab_table::{ReadError, Row, Rows};
 
 const ERRORS_KEPT: usize = 5;
 

@@ -3,7 +3,6 @@
 
 use std::{io, path::Path};
 
-use hexcab_cities::TzExt as _;
 use hexcab_types::{Point, Timestamp};
 
 use super::Recording;
@@ -15,7 +14,7 @@ use crate::{ImportRequest, streets};
 /// Fails if a file cannot be written.
 pub fn write(recording: &Recording, request: &ImportRequest, dir: &Path) -> io::Result<()> {
     let local = |at: Timestamp| {
-        let at = at.with_timezone(&request.time_zone.calendar());
+        let at = at.with_timezone(&request.time_zone);
         at.format("%Y-%m-%dT%H:%M:%S%:z").to_string()
     };
     let utc = |at: Timestamp| at.timestamp().to_string();

@@ -1,6 +1,6 @@
 //! An import keeps what the turns of a route need.
 
-use chrono_tz::Europe::Berlin;
+use hexcab_cities::Tz;
 use hexcab_import::import;
 use hexcab_road::{Origin, RoadGraph, RoadTimes as _, graph::BRANCHES_FILE, guidance::TurnKind};
 
@@ -28,7 +28,7 @@ fn a_roundabout_counts_an_exit_that_leaves_the_map() {
         .way(&[31, 40], "highway=residential oneway=yes")
         .way(&[32, 41], "highway=residential name=Far")
         .write(&dir.path().join("town.osm.pbf"), DEFAULT_STYLE);
-    let request = request(dir.path(), Berlin);
+    let request = request(dir.path(), Tz::named("Europe/Berlin"));
     import(&request, &mut |_| {}).unwrap();
     let first_turn = || {
         let graph = RoadGraph::read(&request.out).unwrap();

@@ -3,8 +3,7 @@
 
 use std::path::PathBuf;
 
-use chrono_tz::Europe::Berlin;
-use hexcab_cities::Area;
+use hexcab_cities::{Area, Tz};
 use hexcab_import::{import, places};
 use hexcab_places::Places;
 
@@ -49,7 +48,7 @@ fn an_import_writes_streets_house_numbers_and_places() {
         .way(&[0, 11], "highway=pedestrian name=Marktgasse")
         .node(100, 30.0, 1.0, "tourism=hotel name=Abroad");
     map.write(&dir.path().join("town.osm.pbf"), DEFAULT_STYLE);
-    let request = request(dir.path(), Berlin);
+    let request = request(dir.path(), Tz::named("Europe/Berlin"));
     let summary = import(&request, &mut |_| {}).unwrap().to_string();
     assert!(
         summary.contains("5 house numbers and 3 other places"),
@@ -68,6 +67,7 @@ fn an_import_writes_streets_house_numbers_and_places() {
 
     let places = Places::load(request.out.to_str().unwrap())
         .unwrap()
+        .0
         .unwrap();
     for (query, name, (x, y)) in [
         ("second 7", "Second 7", (0.1, 1.1)),
@@ -106,6 +106,7 @@ fn an_import_writes_streets_house_numbers_and_places() {
     import(&request, &mut |_| {}).unwrap();
     let places = Places::load(request.out.to_str().unwrap())
         .unwrap()
+        .0
         .unwrap();
     assert!(places.search("adler", None, 1).is_empty());
     assert_eq!(places.search("second 7", None, 1)[0].name, "Second 7");

@@ -3,10 +3,8 @@
 
 use std::path::Path;
 
-use hexcab_road::{
-    graph::{EDGES_FILE, NODES_FILE},
-    rows::Rows,
-};
+use hexcab_road::graph::{EDGES_FILE, NODES_FILE};
+use hexcab_table::Rows;
 use hexcab_types::Point;
 
 use crate::pbf::Map;
@@ -14,7 +12,7 @@ use crate::pbf::Map;
 /// The map of the graph in a folder.
 pub fn map_of(dir: &Path) -> Map {
     let mut map = Map::default();
-    let mut rows = Rows::open(&dir.join(NODES_FILE)).unwrap();
+    let mut rows = Rows::open(&dir.join(NODES_FILE), &[]).unwrap();
     let [node, lat, lon] = ["node", "lat", "lon"].map(|name| rows.column(name).unwrap());
     let mut places = std::collections::HashMap::new();
     while let Some(row) = rows.next_row().unwrap() {
@@ -25,7 +23,7 @@ pub fn map_of(dir: &Path) -> Map {
         places.insert(id, at);
     }
     let mut next = 1_000_000;
-    let mut rows = Rows::open(&dir.join(EDGES_FILE)).unwrap();
+    let mut rows = Rows::open(&dir.join(EDGES_FILE), &[]).unwrap();
     let [from, to, time_s, class, name, shape] =
         ["from", "to", "time_s", "class", "name", "shape"].map(|name| rows.column(name).unwrap());
     while let Some(row) = rows.next_row().unwrap() {

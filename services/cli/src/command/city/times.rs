@@ -3,10 +3,9 @@
 use std::{io, process::ExitCode};
 
 use hexcab_cities::{City, replay};
-use hexcab_road::{
-    LearnedTimes, ReadError, RoadGraph, RoadTimes as _, learned::USUAL_PROMISE_FACTOR, rows::Rows,
-};
+use hexcab_road::{LearnedTimes, RoadGraph, RoadTimes as _, learned::USUAL_PROMISE_FACTOR};
 use hexcab_stack::terminal;
+use hexcab_table::{ReadError, Rows};
 use hexcab_types::{Point, Timestamp};
 
 use super::learn::city_with_streets;
@@ -20,7 +19,7 @@ pub fn run(arguments: &TimesArguments) -> anyhow::Result<ExitCode> {
     let data = &arguments.folder.data;
     let city = city_with_streets(&arguments.folder)?;
     // All rows are read first, so that a bad row leaves no half result.
-    let rides = read_rides(Rows::open(&arguments.rides)?)?;
+    let rides = read_rides(Rows::open(&arguments.rides, &[])?)?;
     let learned = LearnedTimes::read(data)?;
     let graph = RoadGraph::read_with(data, learned.as_ref())?;
     let promise_factor = learned.map_or(USUAL_PROMISE_FACTOR, |it| it.promise_factor());

@@ -4,8 +4,7 @@
 use std::time::Duration;
 
 use chrono::NaiveDateTime;
-use chrono_tz::Tz;
-use hexcab_cities::{Calendar, City, TzExt as _, calendar};
+use hexcab_cities::{City, Tz, calendar};
 use hexcab_stack::folder::CityFile;
 use hexcab_types::Timestamp;
 
@@ -21,7 +20,7 @@ pub(super) async fn check(city: &CityFile) -> Option<Finding> {
     let times = tokio::time::timeout(QUERY_TIMEOUT, local_times(&city.postgres, zone))
         .await
         .ok()??;
-    Some(match first_difference(&times, zone.calendar()) {
+    Some(match first_difference(&times, zone) {
         None => Finding::good(
             SUBJECT,
             format!("PostgreSQL agrees about {zone} ({})", calendar::source()),
@@ -51,10 +50,10 @@ async fn local_times(url: &str, zone: Tz) -> Option<Vec<(Timestamp, NaiveDateTim
     .ok()
 }
 
-fn first_difference(times: &[(Timestamp, NaiveDateTime)], calendar: Calendar) -> Option<Timestamp> {
+fn first_difference(times: &[(Timestamp, NaiveDateTime)], zone: Tz) -> Option<Timestamp> {
     times
         .iter()
-        .find(|(at, local)| at.with_timezone(&calendar).naive_local() != *local)
+        .find(|(at, local)| at.with_timezone(&zone).naive_local() != *local)
         .map(|(at, _)| *at)
 }
 
@@ -70,12 +69,12 @@ mod tests {
         let postgres = Postgres::start(Options::for_tests(dir.path()))
             .await
             .unwrap();
-        let times = local_times(&postgres.url("postgres"), Tz::Africa__Lagos)
+        let times = local_times(&postgres.url("postgres"), Tz::named("Africa/Lagos"))
             .await
             .unwrap();
-        assert_eq!(first_difference(&times, Tz::Africa__Lagos.calendar()), None);
+        assert_eq!(first_difference(&times, Tz::named("Africa/Lagos")), None);
         // Berlin has the same time only in winter.
-        assert!(first_difference(&times, Tz::Europe__Berlin.calendar()).is_some());
+        assert!(first_difference(&times, Tz::named("Europe/Berlin")).is_some());
         postgres.stop().await;
     }
 }

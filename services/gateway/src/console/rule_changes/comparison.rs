@@ -103,7 +103,7 @@ impl PricedRide {
     }
 
     fn journey(&self, city: &City) -> Option<Journey<'_>> {
-        let local = city.calendar().from_local_datetime(&self.pickup_at);
+        let local = city.time_zone.from_local_datetime(&self.pickup_at);
         Some(Journey {
             pickup_at: local.earliest()?.to_utc(),
             pickup: self.pickup,

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use hexcab_cities::{TzExt as _, messages::ReceiptLanguages};
+use hexcab_cities::{Tz, messages::ReceiptLanguages};
 use hexcab_proto::payment::v1::Receipt;
 use hexcab_text::escaped;
 use hexcab_types::Timestamp;
@@ -46,11 +46,9 @@ pub fn render(
 ) -> String {
     let english =
         Locale::new(languages, &PreferredLanguages::default()).in_country(ride.country.as_deref());
-    let zone = receipt.time_zone.parse().unwrap_or(chrono_tz::UTC);
+    let zone = receipt.time_zone.parse().unwrap_or(Tz::UTC);
     let time = |at: Timestamp| {
-        let text = at
-            .with_timezone(&zone.calendar())
-            .format("%Y-%m-%d %H:%M:%S %Z");
+        let text = at.with_timezone(&zone).format("%Y-%m-%d %H:%M:%S %Z");
         escaped(&text.to_string())
     };
     let mut content = receipt_content(receipt, addresses, &english);

@@ -5,8 +5,7 @@
 use std::collections::BTreeMap;
 
 use chrono::Datelike as _;
-use chrono_tz::Tz;
-use hexcab_cities::{TzExt as _, messages::ReceiptLanguages};
+use hexcab_cities::{Tz, messages::ReceiptLanguages};
 use hexcab_proto::common::v1::Money;
 use hexcab_text::escaped;
 use hexcab_types::Currency;
@@ -218,7 +217,7 @@ impl Locale {
         let Some(at) = instant(at) else {
             return String::new();
         };
-        let at = at.with_timezone(&zone.calendar());
+        let at = at.with_timezone(&zone);
         let months: Vec<&str> = self.texts.months.split(',').collect();
         // In a list with a gap, names would belong to the wrong months.
         let month = match <[&str; 12]>::try_from(months) {
@@ -256,11 +255,7 @@ impl Locale {
     fn time(&self, at: Option<prost_types::Timestamp>, zone: Tz) -> String {
         let format = self.conventions.time_format();
         instant(at)
-            .map(|at| {
-                at.with_timezone(&zone.calendar())
-                    .format(format)
-                    .to_string()
-            })
+            .map(|at| at.with_timezone(&zone).format(format).to_string())
             .unwrap_or_default()
     }
 }

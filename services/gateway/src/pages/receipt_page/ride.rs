@@ -10,7 +10,7 @@ pub(super) fn details(
     ride: &ReceiptRide,
     addresses: &Addresses,
     locale: &Locale,
-    zone: chrono_tz::Tz,
+    zone: hexcab_cities::Tz,
 ) -> String {
     let texts = &locale.texts;
     let ride_name = locale.line("ride");

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
 use chrono::{NaiveDate, TimeDelta};
-use hexcab_cities::{TzExt as _, city::MissingSetup};
+use hexcab_cities::city::MissingSetup;
 use hexcab_proto::{
     identity::v1::{GetPendingDriverCountsRequest, GetPendingDriverCountsResponse},
     payment::v1::{ListPayoutBatchesRequest, PayoutState},
@@ -64,11 +64,7 @@ pub async fn pending(
     let id = String::from(query.city);
     let city = shown_city(&gateway, &id)?;
     let zone = city.rules().time_zone;
-    let today = gateway
-        .clock
-        .now()
-        .with_timezone(&zone.calendar())
-        .date_naive();
+    let today = gateway.clock.now().with_timezone(&zone).date_naive();
     let peers = &gateway.peers;
     let house_may = |scope| login.fleet.is_none() && has_scope(&login, scope);
     let sees_money = house_may(Scope::PaymentsRead);

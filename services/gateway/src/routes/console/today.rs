@@ -10,8 +10,7 @@ use std::ops::Range;
 
 use axum::{Json, extract::State};
 use chrono::{Datelike as _, NaiveDate, TimeDelta, Timelike as _};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_proto::{
     convert::to_timestamp,
     identity::v1::{GetOnlineDriverCountsRequest, OnlinePeriod},
@@ -77,7 +76,7 @@ pub async fn report(
     let id = String::from(query.city);
     let city = shown_city(&gateway, &id)?.rules();
     let now = gateway.clock.now();
-    let today = now.with_timezone(&city.calendar()).date_naive();
+    let today = now.with_timezone(&city.time_zone).date_naive();
     let date = check_date(query.date.unwrap_or(today), today)?;
     let days = Day::with_day_before(date, city.time_zone, now);
     let periods: Vec<Range<Timestamp>> = days.iter().flat_map(Day::periods).cloned().collect();
@@ -166,7 +165,7 @@ impl Sources {
     fn day(&self, day: &Day, zone: Tz) -> ReportedDayView {
         let hour = |period: &Range<Timestamp>| HourView {
             start: period.start,
-            hour: period.start.with_timezone(&zone.calendar()).hour(),
+            hour: period.start.with_timezone(&zone).hour(),
             figures: self.figures(period),
         };
         ReportedDayView {

@@ -3,8 +3,7 @@
 
 use axum::{Json, extract::State};
 use chrono::{NaiveDate, NaiveTime, TimeDelta, TimeZone as _};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_proto::{
     convert::{EnumText as _, to_timestamp},
     trip::v1::{SearchTripsRequest, State as TripState, SumTripsRequest, TripQuery, TripTotal},
@@ -137,7 +136,7 @@ fn first_instant(day: NaiveDate, zone: Tz) -> Option<prost_types::Timestamp> {
     let midnight = day.and_time(NaiveTime::MIN);
     [midnight, midnight + TimeDelta::hours(1)]
         .iter()
-        .find_map(|time| zone.calendar().from_local_datetime(time).earliest())
+        .find_map(|time| zone.from_local_datetime(time).earliest())
         .map(|time| to_timestamp(time.to_utc()))
 }
 
@@ -252,7 +251,7 @@ mod tests {
     #[test]
     fn a_day_without_a_midnight_begins_at_one() {
         let day = NaiveDate::from_ymd_opt(2026, 9, 6).unwrap();
-        let begin = first_instant(day, chrono_tz::America::Santiago);
+        let begin = first_instant(day, Tz::named("America/Santiago"));
         let expected = "2026-09-06T04:00:00Z".parse().unwrap();
         assert_eq!(begin, Some(to_timestamp(expected)));
     }

@@ -2,7 +2,7 @@
 //! city, and reports the expiry up to 26 hours later.
 
 use chrono::NaiveDate;
-use hexcab_cities::Calendar;
+use hexcab_cities::Tz;
 use hexcab_types::Timestamp;
 
 use super::{DOCUMENT_EXPIRED, refused};
@@ -23,20 +23,20 @@ impl Expiry {
     }
 
     /// Checks that the present shift began on a valid day. Every position passes here, so the
-    /// calendar and the shift are read only from the last day on.
+    /// time_zone and the shift are read only from the last day on.
     pub(super) fn check(
         &self,
         now: Timestamp,
-        calendar: impl FnOnce() -> Option<Calendar>,
+        time_zone: impl FnOnce() -> Option<Tz>,
         shift_start: impl FnOnce() -> Option<Timestamp>,
     ) -> Result<(), Problem> {
         let Self { kind, last_day } = self;
         if now.date_naive() >= *last_day
-            && let Some(calendar) = calendar()
+            && let Some(time_zone) = time_zone()
             && shift_start()
                 .unwrap_or(now)
                 .min(now)
-                .with_timezone(&calendar)
+                .with_timezone(&time_zone)
                 .date_naive()
                 > *last_day
         {
@@ -49,8 +49,6 @@ impl Expiry {
 
 #[cfg(test)]
 mod tests {
-    use chrono_tz::{America::Los_Angeles, Pacific::Auckland};
-    use hexcab_cities::TzExt as _;
 
     use super::*;
 
@@ -61,19 +59,39 @@ mod tests {
             last_day: "2025-12-31".parse().unwrap(),
         };
         for (zone, now, shift_start, may_drive) in [
-            (Auckland, "2025-12-31T10:59:00Z", None, true),
-            (Auckland, "2025-12-31T11:00:00Z", None, false),
             (
-                Auckland,
+                Tz::named("Pacific/Auckland"),
+                "2025-12-31T10:59:00Z",
+                None,
+                true,
+            ),
+            (
+                Tz::named("Pacific/Auckland"),
+                "2025-12-31T11:00:00Z",
+                None,
+                false,
+            ),
+            (
+                Tz::named("Pacific/Auckland"),
                 "2025-12-31T13:00:00Z",
                 Some("2025-12-31T08:00:00Z"),
                 true,
             ),
-            (Los_Angeles, "2026-01-01T07:59:00Z", None, true),
-            (Los_Angeles, "2026-01-01T08:00:00Z", None, false),
+            (
+                Tz::named("America/Los_Angeles"),
+                "2026-01-01T07:59:00Z",
+                None,
+                true,
+            ),
+            (
+                Tz::named("America/Los_Angeles"),
+                "2026-01-01T08:00:00Z",
+                None,
+                false,
+            ),
         ] {
             let start = shift_start.map(|at| at.parse().unwrap());
-            let checked = expiry.check(now.parse().unwrap(), || Some(zone.calendar()), || start);
+            let checked = expiry.check(now.parse().unwrap(), || Some(zone), || start);
             assert_eq!(checked.is_ok(), may_drive, "{zone} {now}");
         }
     }

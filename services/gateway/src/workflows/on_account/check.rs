@@ -2,7 +2,6 @@
 //! limits of a voucher. It takes a ride as it would be after an order or after a change.
 
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
-use hexcab_cities::TzExt as _;
 use hexcab_proto::{
     common::v1::Billing,
     identity::v1::{AuthorizeOrderRequest, AuthorizeOrderResponse},
@@ -105,7 +104,7 @@ async fn authorize(
     ride: &OrderedRide,
 ) -> Result<AuthorizeOrderResponse, Problem> {
     let zone = shown_city(gateway, &ride.city)?.rules().time_zone;
-    let local = ride.pickup_at.with_timezone(&zone.calendar());
+    let local = ride.pickup_at.with_timezone(&zone);
     let request = AuthorizeOrderRequest {
         orderer: Some(order.orderer.clone()),
         city: ride.city.clone(),

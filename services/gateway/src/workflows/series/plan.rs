@@ -58,7 +58,7 @@ impl SeriesPlan {
             return Err(PlanError::EndsBeforeItBegins);
         }
         // Rides before now are left out. Yesterday counts, because its way back can be today.
-        let today = now.with_timezone(&city.calendar()).date_naive();
+        let today = now.with_timezone(&city.time_zone).date_naive();
         let from = today.pred_opt().map_or(self.from, |day| self.from.max(day));
         let mut rides = Vec::new();
         for date in from.iter_days().take_while(|date| *date <= self.until) {
@@ -98,7 +98,7 @@ impl SeriesPlan {
 /// calendar does not reach.
 pub fn local_time(city: &City, date: NaiveDate, time: NaiveTime) -> Option<Timestamp> {
     let wanted = date.and_time(time);
-    let clock = |at| city.calendar().from_local_datetime(&at).earliest();
+    let clock = |at| city.time_zone.from_local_datetime(&at).earliest();
     let at = clock(wanted).or_else(|| clock(wanted.checked_add_signed(TimeDelta::hours(1))?))?;
     Some(at.to_utc())
 }
@@ -134,7 +134,7 @@ mod tests {
             .unwrap()
             .iter()
             .map(|ride| {
-                let at = ride.pickup_at.with_timezone(&city.calendar());
+                let at = ride.pickup_at.with_timezone(&city.time_zone);
                 format!(
                     "{}{}",
                     at.format("%m-%d %H:%M"),

@@ -35,13 +35,13 @@ pub fn check(cities: &[(&str, City)], arguments: &CheckArguments) -> anyhow::Res
             .with_context(|| format!("notification would refuse {folder}"))?;
         check_places(folder)?;
     }
-    hexcab_payment::cities::load(&arguments.files, &Prefix::default())
+    hexcab_payment::config::cities::load(&arguments.files, &Prefix::default())
         .context("payment would refuse these cities")?;
     Ok(())
 }
 
 fn check_places(folder: &str) -> anyhow::Result<()> {
-    let (_, problems) = Places::load_with_problems(folder)
+    let (_, problems) = Places::load(folder)
         .with_context(|| format!("the gateway would refuse the places of {folder}"))?;
     let lines: Vec<String> = problems.iter().map(ToString::to_string).collect();
     ensure!(
@@ -52,7 +52,7 @@ fn check_places(folder: &str) -> anyhow::Result<()> {
     let Some(mut rows) = hexcab_cities::folder::own_places(folder)? else {
         return Ok(());
     };
-    if let Some(note) = hexcab_road::rows::unused_note(&PlaceList::unused_columns(&rows)?) {
+    if let Some(note) = hexcab_table::unused_note(&PlaceList::unused_columns(&rows)?) {
         println!("{folder}/{OWN_PLACES_FILE}: {note}");
     }
     while rows.next_row()?.is_some() {}

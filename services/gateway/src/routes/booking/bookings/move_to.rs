@@ -236,7 +236,7 @@ fn on_same_day(
     time: NaiveTime,
     now: Timestamp,
 ) -> Option<Timestamp> {
-    let date = pickup_at.with_timezone(&city.calendar()).date_naive();
+    let date = pickup_at.with_timezone(&city.time_zone).date_naive();
     let same = local_time(city, date, time)?;
     let next = local_time(city, date.succ_opt()?, time)?;
     let is_past_midnight = same < now && next - pickup_at <= PAST_MIDNIGHT_MAX;

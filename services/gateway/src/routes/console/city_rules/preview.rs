@@ -138,7 +138,7 @@ fn ride(trip: Trip, city: &City) -> Option<PricedRide> {
     let pickup_at = convert::timestamp(trip.pickup_time.or(trip.create_time), "time").ok()?;
     Some(PricedRide {
         product: trip.product.parse().ok()?,
-        pickup_at: pickup_at.with_timezone(&city.calendar()).naive_local(),
+        pickup_at: pickup_at.with_timezone(&city.time_zone).naive_local(),
         pickup: convert::point(trip.pickup, "pickup").ok()?,
         dropoff: convert::point(trip.dropoff, "dropoff").ok()?,
         needs: FeatureSet::parse(trip.needs).ok()?,

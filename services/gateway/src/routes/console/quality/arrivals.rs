@@ -173,7 +173,7 @@ pub async fn report(
 /// `None` if there was no ride.
 fn hour_and_district(record: &TripRecord, city: &City) -> Option<(u32, Cell)> {
     let hour = instant(record.start_time)?
-        .with_timezone(&city.calendar())
+        .with_timezone(&city.time_zone)
         .hour();
     Some((
         hour,

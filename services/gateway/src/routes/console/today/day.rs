@@ -3,8 +3,7 @@
 use std::ops::Range;
 
 use chrono::{NaiveDate, NaiveDateTime, NaiveTime, TimeDelta, TimeZone as _};
-use chrono_tz::Tz;
-use hexcab_cities::TzExt as _;
+use hexcab_cities::Tz;
 use hexcab_types::Timestamp;
 
 const HOUR: TimeDelta = TimeDelta::hours(1);
@@ -39,7 +38,7 @@ impl Day {
     /// until its clocks showed the present time.
     pub fn with_day_before(date: NaiveDate, zone: Tz, now: Timestamp) -> [Self; 2] {
         let before = date - TimeDelta::days(1);
-        let local = now.with_timezone(&zone.calendar()).naive_local();
+        let local = now.with_timezone(&zone).naive_local();
         let same_time =
             (local.date() == date).then(|| instant(before.and_time(local.time()), zone));
         [
@@ -58,13 +57,12 @@ impl Day {
 fn instant(local: NaiveDateTime, zone: Tz) -> Timestamp {
     (0..=SKIPPED_MINUTES_MAX)
         .map(|minutes| local + TimeDelta::minutes(minutes))
-        .find_map(|later| zone.calendar().from_local_datetime(&later).earliest())
+        .find_map(|later| zone.from_local_datetime(&later).earliest())
         .map_or_else(|| local.and_utc(), |at| at.to_utc())
 }
 
 #[cfg(test)]
 mod tests {
-    use chrono_tz::{America, Asia, Europe};
 
     use super::*;
 
@@ -79,12 +77,37 @@ mod tests {
     #[test]
     fn a_day_begins_at_midnight_in_the_city_and_has_the_hours_of_its_clocks() {
         for (date, zone, start, hours) in [
-            ("2024-05-30", Europe::Berlin, "2024-05-29T22:00:00Z", 24),
-            ("2024-03-31", Europe::Berlin, "2024-03-30T23:00:00Z", 23),
-            ("2024-10-27", Europe::Berlin, "2024-10-26T22:00:00Z", 25),
-            ("2024-05-30", Asia::Kathmandu, "2024-05-29T18:15:00Z", 24),
+            (
+                "2024-05-30",
+                Tz::named("Europe/Berlin"),
+                "2024-05-29T22:00:00Z",
+                24,
+            ),
+            (
+                "2024-03-31",
+                Tz::named("Europe/Berlin"),
+                "2024-03-30T23:00:00Z",
+                23,
+            ),
+            (
+                "2024-10-27",
+                Tz::named("Europe/Berlin"),
+                "2024-10-26T22:00:00Z",
+                25,
+            ),
+            (
+                "2024-05-30",
+                Tz::named("Asia/Kathmandu"),
+                "2024-05-29T18:15:00Z",
+                24,
+            ),
             // The clocks skip midnight.
-            ("2024-03-10", America::Havana, "2024-03-10T05:00:00Z", 23),
+            (
+                "2024-03-10",
+                Tz::named("America/Havana"),
+                "2024-03-10T05:00:00Z",
+                23,
+            ),
         ] {
             let [before, day] = days(date, zone, "2025-01-01T00:00:00Z");
             assert_eq!(day.counted.start, at(start), "{date} in {zone}");
@@ -103,7 +126,7 @@ mod tests {
             // The day before had no 2:30.
             ("2024-04-01", "2024-04-01T00:30:00Z", "2024-03-31T01:00:00Z"),
         ] {
-            let [before, day] = days(date, Europe::Berlin, now);
+            let [before, day] = days(date, Tz::named("Europe/Berlin"), now);
             assert_eq!(before.counted.end, at(same_time), "{now}");
             assert_eq!(before.hours.last().unwrap().end, day.counted.start);
             assert_eq!(day.counted.end, at(now));
