@@ -16,8 +16,8 @@ globalThis.WebSocket = class extends EventTarget {
     super();
     sockets.push(this);
   }
-  open(protocol = 'hexcab.heartbeat') {
-    Object.assign(this, { protocol, readyState: 1 });
+  open() {
+    this.readyState = 1;
     this.dispatchEvent(new Event('open'));
   }
   say(type) {
@@ -32,15 +32,15 @@ globalThis.WebSocket = class extends EventTarget {
 const { Connection, staleSince, whenBack, oldParts, PartAge } = await load('tests/unit/connection-parts.ts');
 
 /** A connection whose last message came at the time 0. */
-function connected(t, protocol) {
+function connected(t) {
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'], now: 0 });
   navigator.onLine = true;
   sockets.length = 0;
   const received = [];
   const connection = new Connection('/v1/rider/ws', (message) => received.push(message.type));
   t.after(connection.start());
-  sockets[0].open(protocol);
-  if (!protocol) sockets[0].say('heartbeat');
+  sockets[0].open();
+  sockets[0].say('heartbeat');
   const pass = (seconds) => {
     for (let step = 0; step < seconds * 2; step++) t.mock.timers.tick(500);
   };
@@ -89,12 +89,6 @@ test('a phone that wakes up says at once that its data is old, and connects agai
   t.mock.timers.setTime(60_000);
   events.dispatchEvent(new Event('visibilitychange'));
   assert.deepEqual([staleSince.value, connection.state.value, sockets.length], [0, 'lost', 2]);
-});
-
-test('the silence of a gateway without a heartbeat means nothing', (t) => {
-  const { connection, pass } = connected(t, 'hexcab');
-  pass(60);
-  assert.deepEqual([staleSince.value, connection.state.value, sockets.length], [undefined, 'open', 1]);
 });
 
 test('a part is old when its requests have had no answer for 12 s', (t) => {

@@ -3,7 +3,6 @@ import { useState } from 'preact/hooks';
 import { query, setQuery } from '../../../shared/src/page/address';
 import { get, type Schemas } from '../../../shared/src/gateway/api';
 import { clockTime, money, roughly } from '../../../shared/src/locale/format';
-import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import type { LiveCity } from '../live/feed';
 import { addressWith, Nothing, Waiting } from '../parts/layout';
 import { useLoaded } from '../parts/data/load';
@@ -189,7 +188,7 @@ function useBookings(city: string, series: string | undefined, isOpenOnly: boole
       // Each page needs the token of the one before.
       // oxlint-disable-next-line no-await-in-loop
       const answer = await get('/v1/operator/bookings', { query: { ...wanted, page_token: next }, signal });
-      trips.push(...answer.trips.map(withDefaults));
+      trips.push(...answer.trips);
       next = answer.next_page_token ?? undefined;
     }
     return { trips, next };

@@ -10,6 +10,7 @@ import { useLoaded } from '../parts/data/load';
 import { Part } from '../parts/layout';
 import { isOfHouse, me } from '../people/fleets/me';
 import { queues, refreshQueues } from './queues';
+import { refusalOfOrders } from './refusal';
 import { TaskLink, type Task } from './task-link';
 
 const STEPS: readonly (Task & { id: string })[] = [
@@ -70,7 +71,7 @@ export function FirstSteps({ city: { city } }: { city: LiveCity }): JSX.Element 
   };
   return (
     <Part title={t('Before the first real ride', 'Vor der ersten echten Fahrt')}>
-      {refusesOrders && <p role="alert">{t('Orders are refused until the company, the fares and the tax are entered or confirmed.', 'Bestellungen werden abgelehnt, bis Unternehmen, Fahrpreise und Steuer eingetragen oder bestätigt sind.')}</p>}
+      {refusesOrders && <p role="alert">{refusalOfOrders(steps.map(({ id }) => id))}</p>}
       <ul class="decisions">
         {steps.map(({ id, ...task }) => (
           <TaskLink key={id} level={1} {...task} />

@@ -6,7 +6,6 @@ import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { setQuery } from '../../../shared/src/page/address';
 import { get, type Schemas } from '../../../shared/src/gateway/api';
-import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import { PromisedDriver } from '../bookings/promise';
 import { isOfHouse } from '../people/fleets/me';
 import { Arrival, Waited } from '../live/arrival';
@@ -47,7 +46,7 @@ function useTrip({ id, city }: Props): Loaded<LoadedTrip> {
   const key = `${id} ${live?.state} ${live?.offers} ${live?.driver} ${live?.dropoff?.lat} ${live?.dropoff?.lon}`;
   const loaded = useLoaded(key, async (signal) => {
     const { trip, events } = await get('/v1/operator/trips/{id}', { id, signal });
-    return { trip: withDefaults(trip), events, loads: ++loads };
+    return { trip, events, loads: ++loads };
   });
   const home = loaded.value?.trip.city;
   useEffect(() => {

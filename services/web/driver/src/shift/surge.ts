@@ -16,8 +16,7 @@ export function useSurge(city: string, isShown: boolean): readonly SurgeCell[] {
     const load = (): void => {
       if (document.hidden) return;
       get('/v1/surge', { query: { city }, signal: stop.signal }).then(
-        // A gateway of 0.1.4 sends no corners.
-        (surge) => setCells(surge.cells.filter((cell) => cell.surge_bp > 10_000 && cell.corners)),
+        (surge) => setCells(surge.cells.filter((cell) => cell.surge_bp > 10_000)),
         () => setCells(NONE),
       );
     };

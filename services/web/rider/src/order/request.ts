@@ -43,7 +43,7 @@ function forInvoice(place: Plan['from']): ChosenPlace | undefined {
   return { ...place.chosen, name: place.name, address: place.area ?? null };
 }
 
-/** The products with enough seats. An earlier release has stored cities without their seats. */
+/** The products with enough seats. A stored city can lack the seats. */
 export function largeEnough(city: City, passengers = 1): City['products'] {
   return city.products.filter((product) => !(product.seats < passengers));
 }

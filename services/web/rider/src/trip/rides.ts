@@ -6,7 +6,6 @@ import { cities, cityNow, type City } from '../../../shared/src/gateway/cities';
 import { Connection } from '../../../shared/src/gateway/connection';
 import { isFromOperator } from '../../../shared/src/notifications/operator-message';
 import { persistently } from '../../../shared/src/gateway/persistent';
-import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import { noteMessage } from '../../../shared/src/trip/trip-news';
 
 export type Trip = Schemas['TripView'];
@@ -27,12 +26,13 @@ export const hasEnded = ({ state }: Trip) => ['COMPLETED', 'CANCELLED', 'EXPIRED
 export const endedWithin = (days: number, { ended_at: at }: Trip) => !at || cityNow() - Date.parse(at) < days * DAY_MS;
 const TRIPS = 'trips';
 const POSITIONS = 'cars';
-/** An earlier release has stored its one trip under this name. */
-const ONE_TRIP = 'trip';
 const CAR_CHANGED_VIBRATION_MS = [200, 100, 200];
 
+/** Stored trips without `reached_stops` lack other fields too. The gateway sends them again. */
+const isComplete = (trip: Partial<Trip>) => trip.reached_stops !== undefined;
+
 /** The trips for which somebody waits or in which they are. They are stored, so that codes and plates are there without a network. */
-export const running = signal<readonly Trip[]>((remembered<Trip[]>(TRIPS) ?? [remembered<Trip>(ONE_TRIP) ?? []].flat()).map(withDefaults));
+export const running = signal<readonly Trip[]>(remembered<Trip[]>(TRIPS)?.filter(isComplete) ?? []);
 export const booked = signal<readonly Trip[]>([]);
 /** The trips that have ended, until the rider has seen them. */
 export const ended = signal<readonly Trip[]>([]);
@@ -72,10 +72,9 @@ function setPosition(trip: string, position: DriverPosition | undefined): void {
 }
 
 /** Applies a newer version of a trip. */
-export function apply(sent: Trip): void {
-  if ((versions.get(sent.id) ?? 0) > sent.version) return;
-  versions.set(sent.id, sent.version);
-  const trip = withDefaults(sent);
+export function apply(trip: Trip): void {
+  if ((versions.get(trip.id) ?? 0) > trip.version) return;
+  versions.set(trip.id, trip.version);
   const before = [...running.value, ...booked.value].find((one) => one.id === trip.id);
   batch(() => {
     // The screen stays with its trip when another one changes, and when it ends.
@@ -87,7 +86,6 @@ export function apply(sent: Trip): void {
     else if (before) end(trip, before);
   });
   remember(TRIPS, running.value);
-  remember(ONE_TRIP, undefined);
 }
 
 function goOn(trip: Trip, before: Trip | undefined): void {

@@ -10,7 +10,6 @@ import { Problem } from '../../../shared/src/page/problem';
 import { problemText } from '../../../shared/src/locale/problems';
 import { rideMarks, useRoute } from '../../../shared/src/places/route';
 import { Screen } from '../../../shared/src/page/screen';
-import { withDefaults } from '../../../shared/src/trip/trip-defaults';
 import { stateName } from '../../../shared/src/trip/trip-states';
 import { Receipt, Tip, usePayment } from './after';
 import { BookedTrip } from './booked';
@@ -39,7 +38,7 @@ export function TripPage({ id, city }: { id: string; city: City }) {
   useEffect(() => {
     setProblem(undefined);
     persistently(() => get('/v1/trips/{id}', { id })).then(
-      (trip) => setLoaded(withDefaults(trip)),
+      setLoaded,
       (error) => setProblem(problemText(error)),
     );
   }, [id, version, round]);

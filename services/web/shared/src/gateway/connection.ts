@@ -7,7 +7,7 @@
 import { signal } from '@preact/signals';
 import { canConnectAgain, get } from './api';
 import { reportBack, SILENCE_MS, staleSince } from './freshness';
-import { isWithoutHeartbeat, messageOf, openSocket } from './socket';
+import { messageOf, openSocket } from './socket';
 
 const RETRY_S = [1, 8] as const;
 const CHECK_MS = 500;
@@ -81,7 +81,6 @@ export class Connection<Incoming> {
 
   private check(): void {
     const now = Date.now();
-    if (this.socket && isWithoutHeartbeat(this.socket)) this.heardAt = now;
     const isLost = this.state.peek() === 'lost' && (!navigator.onLine || now - this.lostAt >= CLOSED_MS);
     if (isLost || now - this.heardAt >= SILENCE_MS) staleSince.value = this.heardAt;
     // This also ends a handshake that hangs. A busy page can have messages that it has not read yet, so they get until the next check.
@@ -108,9 +107,6 @@ export class Connection<Incoming> {
     const socket = openSocket(this.path);
     this.socket = socket;
     this.triedAt = Date.now();
-    socket.addEventListener('open', () => {
-      if (this.socket === socket && isWithoutHeartbeat(socket)) this.heard();
-    });
     socket.addEventListener('message', (event: MessageEvent<string>) => {
       if (this.socket !== socket) return;
       this.heard();

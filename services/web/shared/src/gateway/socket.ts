@@ -3,17 +3,12 @@ import { printable } from '../locale/printable';
 import { inCell } from './cell';
 import { token } from './session';
 
-const PLAIN = 'hexcab';
-
 export function openSocket(path: string): WebSocket {
   const url = new URL(inCell(path), location.href);
   url.protocol = url.protocol.replace('http', 'ws');
-  const protocols = ['hexcab.heartbeat', PLAIN];
+  const protocols = ['hexcab.heartbeat'];
   return new WebSocket(url, token.value ? [...protocols, `bearer.${token.value}`] : protocols);
 }
-
-/** During an upgrade, a gateway of an earlier release can answer. Its silence means nothing. */
-export const isWithoutHeartbeat = (socket: WebSocket) => socket.readyState === WebSocket.OPEN && socket.protocol === PLAIN;
 
 /** The message of an event; none for a heartbeat. */
 export function messageOf<Incoming>(event: MessageEvent<string>): Incoming | undefined {

@@ -6,7 +6,7 @@ import { useModal } from '../../../../shared/src/page/modal';
 import { t } from '../../locale/language';
 import { say } from '../../parts/notice';
 import './change.css';
-import { Preview, previewOf, Summary, usePreview, type Edit } from './preview';
+import { awaitsPreview, Preview, previewOf, Summary, usePreview, type Edit } from './preview';
 import { changeProblem } from './refusal-words';
 import type { SavedRules } from '../saved-rules';
 import { dateInWords, daysAfter } from '../words';
@@ -99,7 +99,7 @@ export function ChangeDialog({ title, action, edit, missing = '', canWait = fals
             <button type="button" class="quiet" onClick={() => dialog.current?.close()}>
               {t('Cancel', 'Abbrechen')}
             </button>
-            <button class="main" disabled={isBusy || isOutdated}>
+            <button class="main" disabled={isBusy || isOutdated || awaitsPreview(preview, Boolean(children))}>
               {file.is_writable ? action : t('Download the file', 'Datei herunterladen')}
             </button>
           </p>

@@ -59,6 +59,11 @@ export function usePreview(change: Change | undefined, currency: string) {
   return { result, problem, isLoading: Boolean(asked) && answer?.of !== asked, length, setLength };
 }
 
+/** A dialog without fields shows only the preview, so there is nothing to confirm before it has loaded. */
+export function awaitsPreview({ result, isLoading }: ReturnType<typeof usePreview>, hasFields: boolean): boolean {
+  return !hasFields && isLoading && !result;
+}
+
 export function Preview({ preview, rules, missing }: { preview: ReturnType<typeof usePreview>; rules: SavedRules; missing: string }) {
   const { result, problem, isLoading, length, setLength } = preview;
   return (

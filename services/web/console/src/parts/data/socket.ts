@@ -1,12 +1,12 @@
 /** A WebSocket for one task with an end, such as a simulation. It does not connect again, because that would begin the task again. */
 import { SILENCE_MS } from '../../../../shared/src/gateway/freshness';
-import { isWithoutHeartbeat, messageOf, openSocket as open } from '../../../../shared/src/gateway/socket';
+import { messageOf, openSocket as open } from '../../../../shared/src/gateway/socket';
 
 /** Its listeners get no heartbeat. When the gateway is silent, they get an `error` and a `close` at once. */
 export function openSocket(path: string): WebSocket {
   const socket = open(path);
   const giveUp = () => {
-    if (isWithoutHeartbeat(socket) || socket.readyState > WebSocket.OPEN) return;
+    if (socket.readyState > WebSocket.OPEN) return;
     socket.close();
     // The browser's own `close` waits for an answer of the gateway.
     for (const type of ['error', 'close']) socket.dispatchEvent(new Event(type));

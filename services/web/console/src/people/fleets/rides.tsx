@@ -2,7 +2,6 @@
 import { useState } from 'preact/hooks';
 import { download, get, post, remove, type Schemas } from '../../../../shared/src/gateway/api';
 import { clockTime, money } from '../../../../shared/src/locale/format';
-import { withDefaults } from '../../../../shared/src/trip/trip-defaults';
 import type { LiveCity } from '../../live/feed';
 import { Ask, textOf } from '../../parts/ask';
 import { Nothing, Part, Waiting } from '../../parts/layout';
@@ -72,7 +71,7 @@ function Offer({ one, city, fleets, changed }: OfferProps) {
   const zone = city.city.time_zone;
   const pickupAt = ride.pickup_at ?? (one.state === 'OPEN' ? undefined : one.created_at);
   const when = pickupAt ? clockTime(pickupAt, zone, 'date') : t('now', 'sofort');
-  const stops = withDefaults(ride).stops.map((stop) => chosenOrAddress(city.city, stop, stop.place));
+  const stops = ride.stops.map((stop) => chosenOrAddress(city.city, stop, stop.place));
   const way = [chosenOrAddress(city.city, ride.pickup, ride.pickup_place), ...stops, chosenOrAddress(city.city, ride.dropoff, ride.dropoff_place) ?? OPEN_ORDER];
   const fleetName = (id: string) => {
     if (id === 'house') return t('Host fleet', 'Die eigene Flotte');

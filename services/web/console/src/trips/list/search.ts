@@ -1,7 +1,6 @@
 /** Loads the ended trips that fit the filters, page by page, and their totals. */
 import { useEffect, useState } from 'preact/hooks';
 import { post, type ApiError, type Schemas } from '../../../../shared/src/gateway/api';
-import { withDefaults } from '../../../../shared/src/trip/trip-defaults';
 import { useLoaded } from '../../parts/data/load';
 
 export type Search = Parameters<typeof post<'/v1/operator/trip-search'>>[1];
@@ -43,7 +42,7 @@ export function useEndedTrips(wanted: Search) {
   const first = useLoaded(key, async (signal): Promise<Pages> => {
     const search = await withPeople(wanted, signal);
     const page = await post('/v1/operator/trip-search', search, { signal });
-    return { key, search, trips: page.trips.map(withDefaults), next: page.next_page_token ?? null };
+    return { key, search, trips: page.trips, next: page.next_page_token ?? null };
   });
   const [more, setMore] = useState<{ first: Pages; all: Pages; isBusy?: boolean; problem?: ApiError }>();
   const added = more?.first === first.value ? more : undefined;
@@ -54,7 +53,7 @@ export function useEndedTrips(wanted: Search) {
     const before = { first: first.value, all: pages };
     setMore({ ...before, isBusy: true });
     post('/v1/operator/trip-search', { ...pages.search, page_token: pages.next }).then(
-      (page) => setMore({ ...before, all: { ...pages, trips: [...pages.trips, ...page.trips.map(withDefaults)], next: page.next_page_token ?? null } }),
+      (page) => setMore({ ...before, all: { ...pages, trips: [...pages.trips, ...page.trips], next: page.next_page_token ?? null } }),
       (problem: ApiError) => setMore({ ...before, problem }),
     );
   };
