@@ -189,7 +189,7 @@ pub fn binary(name: &str) -> PathBuf {
     path
 }
 
-/// The folder `target/debug` of a checkout of an older release, for [`Requirement::OldRelease`].
+/// The folder `target/debug` of a checkout of the last release, for [`Requirement::OldRelease`].
 pub fn old_release() -> PathBuf {
     let folder = environment::variable(environment::OLD_RELEASE);
     folder.expect("the scenario requires it").into()

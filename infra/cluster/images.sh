@@ -6,6 +6,7 @@
 
 # shellcheck disable=SC2034
 PRESENT_TAG=$(sed -n 's/^HEXCAB_VERSION=//p' "$infra/.env")
+# shellcheck disable=SC2034
 EARLIER_TAG=earlier
 
 # Loads images that share one layer. Arguments: the folder with its files, the entrypoint as a JSON array, and pairs of
@@ -64,13 +65,4 @@ load_service_images() {
         images+=("hexcab/${pair%:*}:$2=${pair#*:}")
     done
     load_program_images "$1" "${images[@]}"
-}
-
-# Argument: the folder with the binaries of an earlier release. Release 0.1.2 has one for each service.
-load_earlier_images() {
-    local pair
-    [ -x "$1/hexcab-trip" ] || { load_service_images "$1/hexcab" "$EARLIER_TAG"; return; }
-    for pair in "${HEXCAB_IMAGES[@]}"; do
-        load_program_images "$1/${pair#*:}" "hexcab/${pair%:*}:$EARLIER_TAG="
-    done
 }

@@ -10,7 +10,7 @@ disturbed_rides=()
 start_riders() {
     local seed simulator=("$hexcab" simulate)
     # Apps are upgraded later than the services.
-    [ ! -x "$earlier/target/debug/hexcab-simulator" ] || simulator=("$earlier/target/debug/hexcab-simulator")
+    [ -z "$earlier" ] || simulator=("$earlier/target/debug/hexcab" simulate)
     # In a kept cluster, the same seed would bring back the people of the last run.
     seed=$(sql trip <<<"SELECT 7 + count(*) FROM trips")
     start_process simulator "${simulator[@]}" --gateway "http://$GATEWAY" --sign-in "http://$SIGN_IN" --seed "$seed" \

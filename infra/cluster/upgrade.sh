@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Upgrades an installation of an earlier release to this checkout, and goes back. Needs the other scripts of this folder.
+# Upgrades an installation of the last release to this checkout, and goes back. Needs the other scripts of this folder.
 
 # Prints every change of a trip and every entry of the ledger. No version may change them, and the order is that of `comm`.
 stored_history() {

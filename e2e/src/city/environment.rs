@@ -8,7 +8,7 @@
 //! | `HEXCAB_JAEGER`, `HEXCAB_PROMETHEUS` | the addresses of its traces and metrics |
 //! | `HEXCAB_COMPOSE_PROJECT` | the name of its Compose project, with which its containers are controlled |
 //! | `HEXCAB_REPLICAS` | set if it has two replicas of each service |
-//! | `HEXCAB_OLD_RELEASE` | the folder `target/debug` of a checkout of an older release, for the scenario of an upgrade |
+//! | `HEXCAB_OLD_RELEASE` | the folder `target/debug` of a checkout of the last release, for the scenario of an upgrade |
 //! | `HEXCAB_MONTH` | a folder for the files of the scenario that plays a month of customers |
 //! | `HEXCAB_STACK` | the stores of a city that the tests start: `local` or `embedded` |
 

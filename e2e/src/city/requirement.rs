@@ -29,7 +29,7 @@ pub enum Requirement {
     Prometheus,
     /// Control of its processes, with two replicas of each service.
     TwoReplicas,
-    /// The binaries of an older release. `./dev upgrade-test` builds them.
+    /// The binaries of the last release. `./dev upgrade-test` builds them.
     OldRelease,
     /// A folder for the files of a simulated month, which takes minutes. `./dev month` names it.
     Month,

@@ -68,7 +68,7 @@ pub fn san_francisco_without_streets(folder: &Path, changes: &[(&str, &str)]) {
     std::fs::remove_file(folder.join("road-edges.csv.gz")).expect("remove the streets");
 }
 
-/// Writes the same folder for an older release, which does not know all of today's rules.
+/// Writes the same folder for the last release, which may not know all of today's rules.
 pub fn old_rules(folder: &Path) {
     let binaries = old_release();
     let sources = binaries.ancestors().nth(2);

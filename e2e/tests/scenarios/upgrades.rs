@@ -1,4 +1,4 @@
-//! A city of an older release is upgraded while it is in use: every service is replaced by that of
+//! A city of the last release is upgraded while it is in use: every service is replaced by that of
 //! this release, and no call fails that a client repeats as the API asks. Then this release opens
 //! the data, and rides continue that the older one began.
 
@@ -6,27 +6,16 @@ mod edited_booking;
 mod installation;
 
 use chrono::TimeDelta;
-use futures::future::{OptionFuture, join_all};
+use futures::future::join_all;
 use hexcab_e2e::{City, Driver, Rider, binary, old_rules};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
-use self::{
-    edited_booking::EditedBooking,
-    installation::{Installation, LAUNCHER, old_release_has},
-};
+use self::{edited_booking::EditedBooking, installation::LAUNCHER};
 use crate::{
     DROPOFF, OfferedTrip, PICKUP, accepted_trip, backups::sign_in_again, bookings::book,
     offered_trip, restarts::Load, start_code, wait_for_payment,
 };
-
-/// The only order for a release whose services share a token, and so refuse a credential.
-const SERVERS_FIRST: &[&str] = &[
-    "location identity pricing trip",
-    "dispatch payment",
-    "notification",
-    "gateway",
-];
 
 /// What the older release leaves to this one: trips in every state, with their holds, and a payout.
 struct Inheritance {
@@ -172,19 +161,8 @@ pub async fn with_trip_before_its_consumers_lose_nothing() {
 }
 
 pub async fn with_trip_after_its_consumers_lose_nothing() {
-    let order = [
-        "payment",
-        "notification",
-        "dispatch",
-        "gateway",
-        "pricing",
-        "trip",
-        "identity",
-        "location",
-    ];
-    let can_edit = old_release_has("proto/hexcab/trip/v1/trip_events.proto", "TripEdited");
-    let (before, after) = order.split_at(if can_edit { 4 } else { 6 });
-    upgrade(before, after).await;
+    let before = ["payment", "notification", "dispatch", "gateway"];
+    upgrade(&before, &["pricing", "trip", "identity", "location"]).await;
 }
 
 pub async fn of_all_services_at_once_lose_nothing() {
@@ -193,38 +171,25 @@ pub async fn of_all_services_at_once_lose_nothing() {
 
 /// Each step names the services that are replaced together.
 async fn upgrade(steps_before_edit: &[&str], steps_after_edit: &[&str]) {
-    let has_credentials = old_release_has("proto/calls.toml", "[gateway.");
-    let (steps_before_edit, steps_after_edit) = if has_credentials {
-        (steps_before_edit, steps_after_edit)
-    } else {
-        (SERVERS_FIRST, [].as_slice())
-    };
     let scratch = tempfile::tempdir().unwrap();
     let [programs, data, rules] =
         ["programs", "data", "rules"].map(|folder| scratch.path().join(folder));
     old_rules(&rules);
     let rules = rules.display().to_string();
     let options = ["--no-fsync", "--city", &rules];
-    let installation = Installation::new(programs);
-    let city = installation.start(&data, &options).await;
-    let has_vouchers = old_release_has("proto/hexcab/identity/v1/customer.proto", "Voucher");
-    let booking = OptionFuture::from(has_vouchers.then(|| EditedBooking::book(&city))).await;
+    let city = installation::start(&programs, &data, &options).await;
+    let booking = EditedBooking::book(&city).await;
     let inheritance = Inheritance::new(&city).await;
     // A client repeats a request that was answered with 503.
     Load::new(std::slice::from_ref(&city.api), 3)
         .run_during(async {
-            roll_out(&installation, &city, steps_before_edit).await;
-            if let Some(booking) = &booking {
-                booking.edit().await;
-            }
-            roll_out(&installation, &city, steps_after_edit).await;
-            // The sandbox comes last: like Stripe, it rejects the holds of an older payment.
-            installation.upgrade(&city, "sandbox").await;
+            roll_out(&city, steps_before_edit).await;
+            booking.edit().await;
+            roll_out(&city, steps_after_edit).await;
+            installation::upgrade(&city, "sandbox").await;
         })
         .await;
-    if let Some(booking) = booking {
-        booking.expect_effects().await;
-    }
+    booking.expect_effects().await;
 
     // This release has replaced the services, but not yet the launcher and its broker.
     let Inheritance {
@@ -248,9 +213,9 @@ async fn upgrade(steps_before_edit: &[&str], steps_after_edit: &[&str]) {
     city.stop().await;
 }
 
-async fn roll_out(installation: &Installation, city: &City, steps: &[&str]) {
+async fn roll_out(city: &City, steps: &[&str]) {
     for step in steps {
         let services = step.split(' ');
-        join_all(services.map(|service| installation.upgrade(city, service))).await;
+        join_all(services.map(|service| installation::upgrade(city, service))).await;
     }
 }

@@ -11,9 +11,10 @@ use std::{
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
-use crate::{compile, crate_cache, environment, process, releases, terminal, workspace::Workspace};
+use crate::{compile, crate_cache, environment, process, terminal, workspace::Workspace};
 
-const BASELINE: &str = "0.1.3";
+/// Files that this commit already has are checked only by `./dev check`.
+const BASELINE: &str = "ac4a85da";
 const SCRIPT_EXTENSIONS: [&str; 5] = ["ts", "tsx", "js", "jsx", "mjs"];
 
 pub fn run(workspace: &Workspace) -> anyhow::Result<()> {
@@ -30,7 +31,7 @@ pub fn run(workspace: &Workspace) -> anyhow::Result<()> {
     let rust = with_extension(&["rs"]);
     let scripts = with_extension(&SCRIPT_EXTENSIONS);
     terminal::step(format_args!(
-        "linting {} Rust files and {} scripts that were added after release {BASELINE}",
+        "linting {} Rust files and {} scripts that were added after commit {BASELINE}",
         rust.len(),
         scripts.len()
     ));
@@ -60,9 +61,9 @@ fn added_files() -> anyhow::Result<String> {
         "--diff-filter=A",
         "-M",
         "-l0",
-        releases::commit(BASELINE)?,
+        BASELINE,
     ])
-    .with_context(|| format!("this clone needs release {BASELINE}; fetch the whole history"))?;
+    .with_context(|| format!("this clone needs commit {BASELINE}; fetch the whole history"))?;
     Ok(committed + &git(&["ls-files", "--others", "--exclude-standard"])?)
 }
 

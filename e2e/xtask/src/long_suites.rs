@@ -1,21 +1,15 @@
 //! The suites that are too long for `./dev test` and CI.
 
-use crate::releases;
-
 #[derive(Debug)]
 pub(crate) struct Suite {
     pub name: &'static str,
     /// Arguments of `./dev`. Each runs even if an earlier one has failed.
-    pub commands: Vec<String>,
+    pub commands: &'static [&'static str],
 }
 
 /// The quick suites come first, so that their failures are known early.
 pub(crate) fn all() -> Vec<Suite> {
-    let suite = |name, commands: &[&str]| Suite {
-        name,
-        commands: commands.iter().map(ToString::to_string).collect(),
-    };
-    let upgrades = releases::all().map(|(number, _)| format!("upgrade-test {number}"));
+    let suite = |name, commands: &'static [&'static str]| Suite { name, commands };
     vec![
         suite("e-invoice", &["e-invoice"]),
         suite("clients", &["clients-test"]),
@@ -24,10 +18,7 @@ pub(crate) fn all() -> Vec<Suite> {
         suite("hangs", &["hangs-test"]),
         suite("proxies", &["proxies-test"]),
         suite("check", &["check"]),
-        Suite {
-            name: "upgrades",
-            commands: upgrades.collect(),
-        },
+        suite("upgrades", &["upgrade-test"]),
         suite("chaos", &["chaos --stack local"]),
         suite("compose", &["compose-test"]),
         suite("compose-replicas", &["compose-test --replicas --cassandra"]),
@@ -94,7 +85,7 @@ mod tests {
     #[test]
     fn every_command_is_in_the_help() {
         let help = include_str!("../../../dev");
-        for command in all().iter().flat_map(|suite| &suite.commands) {
+        for command in all().iter().flat_map(|suite| suite.commands) {
             let name = command.split(' ').next().unwrap();
             assert!(help.contains(&format!("\n  {name} ")), "{command}");
         }

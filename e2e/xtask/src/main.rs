@@ -62,7 +62,7 @@ fn run(arguments: &[&str]) -> anyhow::Result<()> {
         "api" => api(&workspace, options),
         "chaos" => chaos::run(&workspace, options),
         "guards" => guards(&workspace, options),
-        "upgrade-test" => upgrade::run(&workspace, options.first().copied()),
+        "upgrade-test" if options.is_empty() => upgrade::run(&workspace),
         "release-test" => release_test::run(&workspace, options),
         "month" => month::run(&workspace, options.first().copied()),
         "bench" => bench::run(&workspace, options),

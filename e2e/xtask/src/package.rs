@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// The manual has these pages, and every file to which their links lead.
-/// `docs` has the contents, and the pages to which earlier releases refer.
+/// `docs` has the contents.
 const FIRST_PAGES: [&str; 2] = ["README.md", "docs"];
 /// The notices of Rust's standard library, in the toolchain.
 const STANDARD_LIBRARY: &str = "share/doc/rust/COPYRIGHT-library.html";

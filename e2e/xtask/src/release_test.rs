@@ -14,7 +14,7 @@ use anyhow::{Context as _, ensure};
 use crate::{
     cleanup::Session,
     long_suites::{self, Suite},
-    process, terminal, upgrade,
+    process, terminal,
     workspace::{Workspace, create_folder},
 };
 
@@ -24,9 +24,9 @@ const TIME_LIMIT: Duration = Duration::from_hours(3);
 const STOP_TIMEOUT: Duration = Duration::from_mins(10);
 
 #[derive(Debug)]
-struct Row<'a> {
+struct Row {
     suite: &'static str,
-    command: &'a str,
+    command: &'static str,
     has_passed: bool,
     took: Duration,
 }
@@ -40,7 +40,7 @@ pub(crate) fn run(workspace: &Workspace, names: &[&str]) -> anyhow::Result<()> {
     create_folder(Path::new(LOGS))?;
     let mut rows = Vec::new();
     for suite in &suites {
-        for command in &suite.commands {
+        for &command in suite.commands {
             let log = log_file(command);
             terminal::step(format_args!("./dev {command} > {}", log.display()));
             let began = Instant::now();
@@ -111,8 +111,6 @@ fn passes(
         .args(arguments.split(' '))
         // With this variable, a test that lacks a tool fails instead of being skipped.
         .env("CI", "true")
-        // It would stand in for every release.
-        .env_remove(upgrade::OLD_RELEASE)
         .stdin(Stdio::null())
         .stdout(output.try_clone()?)
         .stderr(output.try_clone()?);
@@ -132,7 +130,7 @@ fn passes(
     Ok(false)
 }
 
-impl Row<'_> {
+impl Row {
     fn result(&self) -> &'static str {
         if self.has_passed { "passed" } else { "FAILED" }
     }
@@ -144,7 +142,7 @@ impl Row<'_> {
 }
 
 /// Markdown, so that it can go into a release's description.
-fn table(rows: &[Row<'_>]) -> String {
+fn table(rows: &[Row]) -> String {
     let lines = rows.iter().map(|row| {
         format!(
             "| {:19} | {:35} | {} | {:>12} | {} |\n",

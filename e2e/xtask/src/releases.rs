@@ -5,7 +5,7 @@ use anyhow::Context as _;
 const MANIFEST: &str = include_str!("../../../Cargo.toml");
 
 /// Each number with its commit, oldest first.
-pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
+fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
     MANIFEST
         .lines()
         .skip_while(|line| *line != "[workspace.metadata.releases]")
@@ -14,10 +14,9 @@ pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
         .map(|(number, commit)| (number.trim_matches('"'), commit.trim_matches('"')))
 }
 
-/// The commit of a release's number, of `first` or of `last`. Any other name is a revision of git.
+/// The commit of a release's number, or of `last`. Any other name is a revision of git.
 pub(crate) fn commit(name: &str) -> anyhow::Result<&str> {
     let release = match name {
-        "first" => all().next(),
         "last" => all().last(),
         _ if name.starts_with("0.") => all().find(|(number, _)| *number == name),
         _ => return Ok(name),
@@ -33,15 +32,30 @@ pub(crate) fn commit(name: &str) -> anyhow::Result<&str> {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use super::*;
 
     const VERSION: &str = env!("CARGO_PKG_VERSION");
 
     #[test]
     fn a_release_is_named_by_its_number_or_its_commit() {
-        assert_eq!(commit("0.1.1").unwrap(), commit("first").unwrap());
+        let (number, hash) = all().last().unwrap();
+        assert_eq!(
+            [commit(number).unwrap(), commit("last").unwrap()],
+            [hash; 2]
+        );
         assert_eq!(commit("HEAD~2").unwrap(), "HEAD~2");
-        assert!(commit("0.9.9").unwrap_err().to_string().contains("0.1.4"));
+        assert!(commit("0.9.9").unwrap_err().to_string().contains(number));
+    }
+
+    #[test]
+    fn every_release_has_a_sample_of_its_data() {
+        let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../samples");
+        for (number, _) in all() {
+            let sample = samples.join(format!("{number}.tar.gz"));
+            assert!(sample.exists(), "run ./dev sample {number}");
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! `./dev upgrade-test`: runs the scenario that upgrades a city of an older release.
+//! Builds a release from its commit. `./dev upgrade-test` upgrades a city of the last one.
 
 use std::{
     fs::{self, File},
@@ -14,13 +14,13 @@ use crate::{
     workspace::{Workspace, create_folder},
 };
 
-/// Names the folder with the binaries of the older release.
-pub(crate) const OLD_RELEASE: &str = "HEXCAB_OLD_RELEASE";
+/// Names the folder with the binaries of a release that is already built.
+const OLD_RELEASE: &str = "HEXCAB_OLD_RELEASE";
 /// The profiles are the last tables of the workspace's manifest.
 const PROFILES: &str = "\n[profile.";
 
-pub fn run(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
-    let old_release = release(workspace, commit.unwrap_or("first"))?;
+pub fn run(workspace: &Workspace) -> anyhow::Result<()> {
+    let old_release = release(workspace, "last")?;
     let mut scenarios = environment::command(compile::scenarios(workspace)?);
     scenarios
         .args(["upgrades::", "--test-threads=1"])
@@ -29,7 +29,7 @@ pub fn run(workspace: &Workspace, commit: Option<&str>) -> anyhow::Result<()> {
     process::exec(&mut scenarios)
 }
 
-/// The folder `target/debug` in a built checkout of an older release.
+/// The folder `target/debug` in a built checkout of a release.
 pub fn release(workspace: &Workspace, commit: &str) -> anyhow::Result<PathBuf> {
     match environment::variable(OLD_RELEASE) {
         Some(folder) => Ok(folder.into()),
@@ -77,8 +77,8 @@ fn build_release(workspace: &Workspace, revision: &str) -> anyhow::Result<PathBu
     Ok(folder.join("target/debug"))
 }
 
-/// The releases have a cache of their own, because they share more third-party crates with each
-/// other than with the present sources.
+/// A release has a cache of its own, because its third-party crates have other versions than those
+/// of the present sources.
 fn compile_binaries(workspace: &Workspace, sources: &Path) -> anyhow::Result<()> {
     let release = Workspace {
         root: sources.to_owned(),

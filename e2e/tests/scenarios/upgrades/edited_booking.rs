@@ -1,9 +1,17 @@
-//! A card booking that the office moves to a voucher in the middle of a rollout. The edit is an
-//! event that payment and notification of release 0.1.4 do not know.
+//! A card booking that the office moves to a voucher in the middle of a rollout, so that services
+//! of both releases handle the edit.
+
+use std::{fs, path::Path};
 
 use chrono::TimeDelta;
+use hexcab_chassis::{
+    Clock,
+    token::{Signer, USER_TOKEN_TYPE, user_claims},
+};
 use hexcab_e2e::{City, Rider, eventually};
+use hexcab_types::OperatorRole;
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use crate::{
     bookings::book,
@@ -20,9 +28,20 @@ pub struct EditedBooking<'a> {
     code: Value,
 }
 
+/// A token that the gateways of both versions accept. Those of the running launcher name no role.
+fn administrator_token(city: &City) -> String {
+    let service_token = Path::new(city.file["service_token_file"].as_str().unwrap());
+    let key = fs::read_to_string(service_token.with_file_name("user-private.pem")).unwrap();
+    let subject = OperatorRole::Administrator.subject(Uuid::now_v7().into());
+    let claims = user_claims(subject, Clock::system().now().timestamp(), 3_600);
+    let signer = Signer::from_pem(&key).unwrap();
+    signer.sign(USER_TOKEN_TYPE, &claims).unwrap()
+}
+
 impl<'a> EditedBooking<'a> {
     pub async fn book(city: &'a City) -> Self {
-        let office = Office::new(city).await;
+        let token = administrator_token(city);
+        let office = Office { city, token };
         let vouchers = format!("customers/{}/vouchers", add_hotel(&office).await);
         let voucher = json!({"title": "Gala", "max_uses": 1});
         let code = office.post(&vouchers, voucher).await["code"].take();
