@@ -1,149 +1,110 @@
-//! Reads the spans of a city from Jaeger's HTTP API.
+//! Reads the spans of a city from version 3 of Jaeger's HTTP API, which returns OTLP as JSON.
 
-use opentelemetry_proto::tonic::trace::v1::span::SpanKind;
-use serde::Deserialize;
-use serde_json::Value;
+use std::collections::BTreeMap;
+
+use chrono::TimeDelta;
+use serde_json::{Value, json};
 
 use crate::collector::Span;
 
-/// How far back to search, in microseconds.
-const LOOKBACK_US: i64 = 3_600_000_000;
+const LOOKBACK: TimeDelta = TimeDelta::hours(1);
 /// The maximum number of traces in a response.
 const LIMIT: &str = "20";
-
-#[derive(Deserialize)]
-struct ApiResponse<T> {
-    data: Option<Vec<T>>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct JaegerTrace {
-    #[serde(rename = "traceID")]
-    trace_id: String,
-    spans: Vec<JaegerSpan>,
-    processes: std::collections::BTreeMap<String, Process>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Process {
-    service_name: String,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct JaegerSpan {
-    #[serde(rename = "spanID")]
-    span_id: String,
-    operation_name: String,
-    references: Vec<Reference>,
-    tags: Vec<Tag>,
-    #[serde(rename = "processID")]
-    process_id: String,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Reference {
-    ref_type: String,
-    #[serde(rename = "traceID")]
-    trace_id: String,
-    #[serde(rename = "spanID")]
-    span_id: String,
-}
-
-#[derive(Deserialize)]
-struct Tag {
-    key: String,
-    value: Value,
-}
+/// `STATUS_CODE_ERROR` of OTLP.
+const FAILED: i64 = 2;
 
 /// The spans of a trace. Empty if Jaeger does not know the trace.
 pub(crate) async fn trace(jaeger: &str, id: &str) -> Vec<Span> {
-    let found: Option<ApiResponse<JaegerTrace>> =
-        get(&format!("{jaeger}/api/traces/{id}"), &[]).await;
-    let traces = found.and_then(|answer| answer.data).unwrap_or_default();
-    traces.into_iter().flat_map(spans).collect()
+    let found = get(jaeger, &format!("traces/{id}"), &[]).await;
+    read_traces(&found).into_values().flatten().collect()
 }
 
 /// Every trace that has a span with this tag, with all its spans.
 pub(crate) async fn with_tag(jaeger: &str, key: &str, value: &str) -> Vec<(String, Vec<Span>)> {
-    let services: Option<ApiResponse<String>> = get(&format!("{jaeger}/api/services"), &[]).await;
-    let services = services.and_then(|answer| answer.data);
-    let now_us = hexcab_chassis::Clock::system().now().timestamp_micros();
-    let start = (now_us - LOOKBACK_US).to_string();
-    let end = now_us.to_string();
-    let tags = serde_json::json!({ key: value }).to_string();
-    let mut all: Vec<(String, Vec<Span>)> = Vec::new();
-    for service in services.unwrap_or_default() {
+    let services = get(jaeger, "services", &[]).await;
+    let now = hexcab_chassis::Clock::system().now();
+    let mut traces = BTreeMap::new();
+    for service in items(&services["services"]) {
         let query = [
-            ("service", service.as_str()),
-            ("tags", &tags),
-            ("start", &start),
-            ("end", &end),
-            ("limit", LIMIT),
+            ("query.serviceName", text(service)),
+            ("query.attributes", json!({ key: value }).to_string()),
+            ("query.startTimeMin", (now - LOOKBACK).to_rfc3339()),
+            ("query.startTimeMax", now.to_rfc3339()),
+            ("query.searchDepth", LIMIT.to_owned()),
         ];
-        let found: Option<ApiResponse<JaegerTrace>> =
-            get(&format!("{jaeger}/api/traces"), &query).await;
-        for trace in found.and_then(|answer| answer.data).unwrap_or_default() {
-            if !all.iter().any(|(id, _)| *id == trace.trace_id) {
-                all.push((trace.trace_id.clone(), spans(trace)));
-            }
+        traces.extend(read_traces(&get(jaeger, "traces", &query).await));
+    }
+    traces.into_iter().collect()
+}
+
+/// Null if there is no response, or if nothing is found, which Jaeger reports as 404.
+async fn get(jaeger: &str, path: &str, query: &[(&str, String)]) -> Value {
+    let request = reqwest::Client::new().get(format!("{jaeger}/api/v3/{path}"));
+    let Ok(response) = request.query(query).send().await else {
+        return Value::Null;
+    };
+    let status = response.status();
+    assert_ne!(status, 400, "{path}: {:?}", response.text().await);
+    if status.is_success() {
+        response.json().await.expect("JSON from Jaeger")
+    } else {
+        Value::Null
+    }
+}
+
+/// The spans by the id of their trace.
+fn read_traces(response: &Value) -> BTreeMap<String, Vec<Span>> {
+    let mut traces = BTreeMap::<_, Vec<_>>::new();
+    for resource in items(&response["result"]["resourceSpans"]) {
+        let service = read_attributes(&resource["resource"])
+            .remove("service.name")
+            .unwrap_or_default();
+        for span in items(&resource["scopeSpans"]).flat_map(|scope| items(&scope["spans"])) {
+            traces
+                .entry(text(&span["traceId"]))
+                .or_default()
+                .push(read_span(&service, span));
         }
     }
-    all
+    traces
 }
 
-async fn get<T: serde::de::DeserializeOwned>(url: &str, query: &[(&str, &str)]) -> Option<T> {
-    let response = reqwest::Client::new().get(url).query(query).send().await;
-    let answer = response.ok()?.error_for_status().ok()?;
-    Some(answer.json().await.expect("a JSON response from Jaeger"))
+fn read_span(service: &str, span: &Value) -> Span {
+    let mut attributes = read_attributes(span);
+    if span["status"]["code"] == FAILED {
+        attributes.insert("otel.status_code".to_owned(), "ERROR".to_owned());
+    }
+    let kind = span["kind"].as_i64().unwrap_or_default() as i32;
+    Span {
+        service: service.to_owned(),
+        name: text(&span["name"]),
+        kind: kind.try_into().expect("a kind of span"),
+        id: text(&span["spanId"]),
+        parent: text(&span["parentSpanId"]),
+        links: items(&span["links"])
+            .map(|link| text(&link["spanId"]))
+            .collect(),
+        attributes,
+    }
 }
 
-fn spans(found: JaegerTrace) -> Vec<Span> {
-    found
-        .spans
-        .into_iter()
-        .map(|span| {
-            let references = |kind: &'static str| {
-                span.references
-                    .iter()
-                    .filter(move |reference| reference.ref_type == kind)
-            };
-            let text = |tag: &Tag| match tag.value.as_i64() {
-                Some(number) => Some((format!("{}:int", tag.key), number.to_string())),
-                None => Some((tag.key.clone(), tag.value.as_str()?.to_owned())),
-            };
-            let attributes: std::collections::BTreeMap<_, _> =
-                span.tags.iter().filter_map(text).collect();
-            Span {
-                service: found.processes[&span.process_id].service_name.clone(),
-                name: span.operation_name.clone(),
-                kind: kind(attributes.get("span.kind").map_or("", String::as_str)),
-                id: span.span_id.clone(),
-                // If a span is also linked to its parent, as a consumer's is, Jaeger keeps only the
-                // link.
-                parent: references("CHILD_OF")
-                    .chain(references("FOLLOWS_FROM"))
-                    .find(|reference| reference.trace_id == found.trace_id)
-                    .map(|reference| reference.span_id.clone())
-                    .unwrap_or_default(),
-                links: references("FOLLOWS_FROM")
-                    .map(|reference| reference.span_id.clone())
-                    .collect(),
-                attributes,
+/// OTLP writes integers as strings, too.
+fn read_attributes(owner: &Value) -> BTreeMap<String, String> {
+    items(&owner["attributes"])
+        .filter_map(|pair| {
+            let key = text(&pair["key"]);
+            match pair["value"].get("intValue") {
+                Some(number) => Some((format!("{key}:int"), text(number))),
+                None => Some((key, text(pair["value"].get("stringValue")?))),
             }
         })
         .collect()
 }
 
-fn kind(name: &str) -> SpanKind {
-    match name {
-        "server" => SpanKind::Server,
-        "client" => SpanKind::Client,
-        "producer" => SpanKind::Producer,
-        "consumer" => SpanKind::Consumer,
-        _ => SpanKind::Internal,
-    }
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_owned()
 }
