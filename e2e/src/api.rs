@@ -1,14 +1,18 @@
-//! A client for the gateway's REST API and for signing in.
+//! [`hexcab_client`] for scenarios: responses have all their fields, and assertions.
 //!
-//! On a busy machine any request can fail for a short time, so requests are repeated by default, as
-//! an app does. Tests of failures use [`Api::get_once`] and [`Api::post_once`].
+//! On a busy machine any request can fail for a short time, so requests are retried by default.
+//! Unlike an app, a scenario does not retry an internal error. Tests of failures use
+//! [`Api::send_once`].
 
-use std::{future::Future, time::Duration};
+use std::{sync::Arc, time::Duration};
 
+use hexcab_client::{Client, Login, Request, Role, Socket, new_key};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use reqwest::Method;
+use serde_json::Value;
+use uuid::Uuid;
 
-use crate::{TEST_TIMEOUT, eventually, within};
+use crate::{TEST_TIMEOUT, eventually, grpc::Transport, within};
 
 /// The time limit of one attempt. It is longer than the gateway's own limit in a city of the tests.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
@@ -17,12 +21,11 @@ const TRANSIENT_REASONS: [&str; 2] = ["CONTENDED", "REQUEST_IN_FLIGHT"];
 
 #[derive(Debug, Clone)]
 pub struct Api {
-    http: reqwest::Client,
-    gateway: String,
+    pub(crate) client: Arc<Client>,
     sign_in: String,
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Response {
     /// The HTTP status; 0 if there was no response.
     pub status: u16,
@@ -71,16 +74,22 @@ impl Response {
     }
 }
 
+impl From<&hexcab_client::Response> for Response {
+    fn from(response: &hexcab_client::Response) -> Self {
+        Self {
+            status: response.status.as_u16(),
+            body: response.json(),
+            content_type: response.content_type.clone(),
+        }
+    }
+}
+
 impl Api {
     /// Creates a client for the city with these addresses.
     pub fn new(gateway: &str, sign_in: &str) -> Self {
-        let http = reqwest::Client::builder()
-            .timeout(REQUEST_TIMEOUT)
-            .build()
-            .expect("an HTTP client");
+        let client = Client::new(gateway, sign_in, REQUEST_TIMEOUT).expect("a client");
         Self {
-            http,
-            gateway: gateway.to_owned(),
+            client: Arc::new(client),
             sign_in: sign_in.to_owned(),
         }
     }
@@ -88,59 +97,56 @@ impl Api {
     /// A client for the same city that shares no connection with this one.
     #[must_use]
     pub fn with_own_connections(&self) -> Self {
-        Self::new(&self.gateway, &self.sign_in)
+        Self::new(self.gateway(), &self.sign_in)
     }
 
     pub fn gateway(&self) -> &str {
-        &self.gateway
+        self.client.gateway()
     }
 
     /// Signs in as a new user. Returns the token and the user's ID.
     pub async fn sign_in(&self, role: &str) -> (String, String) {
-        let url = format!("{}/v1/tokens", self.sign_in);
-        let body: Value = eventually("a new user can sign in", || async {
-            let request = self.http.post(&url).json(&json!({ "role": role }));
-            let response = request.send().await.ok()?.error_for_status().ok()?;
-            response.json().await.ok()
-        })
-        .await;
-        let text = |key: &str| body[key].as_str().expect("token and id").to_owned();
-        (text("token"), text("id"))
+        let id = Uuid::now_v7();
+        (self.sign_in_as(role, id).await, id.to_string())
+    }
+
+    /// Returns a token of the user with this ID.
+    pub async fn sign_in_as(&self, role: &str, id: Uuid) -> String {
+        let role = Role::parse(role).expect("a role");
+        let sign_in = || async { self.client.sign_in(role, &Login::Id(id)).await.ok() };
+        eventually("the user can sign in", sign_in)
+            .await
+            .access_token
     }
 
     /// The newest sign-in code that was sent to this phone number.
     pub async fn sign_in_code(&self, phone: &str) -> String {
-        let url = format!("{}/v1/codes/{phone}", self.sign_in);
-        eventually("the code is sent", || async {
-            let sent: Value = self.http.get(&url).send().await.ok()?.json().await.ok()?;
-            sent["code"].as_str().map(str::to_owned)
-        })
-        .await
+        let read = || async { self.client.sign_in_code(phone).await.ok() };
+        eventually("the code is sent", read).await
     }
 
-    /// Sends a GET request as this user, and repeats it while the error is transient.
+    pub async fn open_rider_socket(&self, token: &str) -> Socket {
+        let open = || async { self.client.open_rider_socket(token).await.ok() };
+        eventually("the gateway accepts the WebSocket", open).await
+    }
+
+    pub async fn open_driver_socket(&self, token: &str) -> Socket {
+        let open = || async { self.client.open_driver_socket(token, "sf").await.ok() };
+        eventually("the gateway accepts the WebSocket", open).await
+    }
+
     pub async fn get(&self, token: &str, path: &str) -> Response {
-        retry(path, || self.get_once(token, path)).await
+        self.send(Request::get(path).token(token)).await
     }
 
-    /// Sends a GET request as this user.
-    pub async fn get_once(&self, token: &str, path: &str) -> Response {
-        let request = self.request("GET", path).bearer_auth(token);
-        self.send(request).await
-    }
-
-    /// Sends a GET request without a token, and repeats it while the error is transient.
     pub async fn get_without_token(&self, path: &str) -> Response {
-        retry(path, || self.send(self.request("GET", path))).await
+        self.send(Request::get(path)).await
     }
 
-    /// Sends a POST request as this user, and repeats it with the same idempotency key while the
-    /// error is transient.
     pub async fn post(&self, token: &str, path: &str, body: &Value) -> Response {
-        self.post_with_key(token, path, &new_key(), body).await
+        self.submit(token, Request::post(path, body)).await
     }
 
-    /// Sends a POST request with this idempotency key, and repeats it while the error is transient.
     pub async fn post_with_key(
         &self,
         token: &str,
@@ -148,93 +154,68 @@ impl Api {
         key: &str,
         body: &Value,
     ) -> Response {
-        retry(path, || self.post_once(token, path, key, body)).await
-    }
-
-    /// Sends a POST request as this user, with this idempotency key.
-    pub async fn post_once(&self, token: &str, path: &str, key: &str, body: &Value) -> Response {
-        let request = self.request("POST", path).bearer_auth(token);
-        self.send(request.header("Idempotency-Key", key.as_bytes()).json(body))
+        self.send(Request::post(path, body).token(token).key(key))
             .await
     }
 
-    /// Sends a DELETE request as this user, and repeats it while the error is transient.
+    pub async fn post_without_token(&self, path: &str, body: &Value) -> Response {
+        self.send(Request::post(path, body).key(new_key())).await
+    }
+
+    pub async fn put(&self, token: &str, path: &str, body: &Value) -> Response {
+        self.send(Request::put(path, body).token(token)).await
+    }
+
     pub async fn delete(&self, token: &str, path: &str) -> Response {
-        retry(path, || {
-            self.send(self.request("DELETE", path).bearer_auth(token))
+        self.send(Request::new(Method::DELETE, path).token(token))
+            .await
+    }
+
+    /// Sends a request as this user, with a new idempotency key.
+    pub async fn submit(&self, token: &str, request: Request) -> Response {
+        self.send(request.token(token).key(new_key())).await
+    }
+
+    /// Sends a request, and retries it while the error is transient.
+    pub async fn send(&self, request: Request) -> Response {
+        let last = Mutex::new(None);
+        let path = &request.path;
+        let expected = || {
+            format!(
+                "a final response to {path}; the last one was {:?}",
+                last.lock()
+            )
+        };
+        within(TEST_TIMEOUT, expected, || async {
+            let response = self.send_once(request.clone()).await;
+            if response.is_transient() {
+                *last.lock() = Some(response);
+                return None;
+            }
+            Some(response)
         })
         .await
     }
 
-    /// Sends a POST request without a token, and repeats it with the same idempotency key while the
-    /// error is transient.
-    pub async fn post_without_token(&self, path: &str, body: &Value) -> Response {
-        let key = new_key();
-        retry(path, || self.post_without_token_once(path, &key, body)).await
-    }
-
-    /// Sends a POST request without a token, with this idempotency key.
-    pub async fn post_without_token_once(&self, path: &str, key: &str, body: &Value) -> Response {
-        let request = self.request("POST", path).header("Idempotency-Key", key);
-        self.send(request.json(body)).await
-    }
-
-    /// Starts building any other request to the gateway.
-    pub fn request(&self, method: &str, path: &str) -> reqwest::RequestBuilder {
-        let method = method.parse().expect("a method");
-        self.http.request(method, format!("{}{path}", self.gateway))
-    }
-
-    pub async fn send(&self, request: reqwest::RequestBuilder) -> Response {
-        let (http, request) = request.build_split();
-        let request = request.expect("a valid request");
-        if let Some(transport) = crate::grpc::Transport::current()
+    pub async fn send_once(&self, request: Request) -> Response {
+        if let Some(transport) = Transport::current()
             && let Some(response) = Box::pin(transport.send(&request)).await
         {
             return response;
         }
-        let Ok(response) = http.execute(request).await else {
-            return Response {
-                status: 0,
-                body: Value::Null,
-                content_type: String::new(),
-            };
-        };
-        let content_type = response
-            .headers()
-            .get("content-type")
-            .and_then(|value| value.to_str().ok());
-        Response {
-            content_type: content_type.unwrap_or_default().to_owned(),
-            status: response.status().as_u16(),
-            body: response.json().await.unwrap_or(Value::Null),
-        }
+        let response = self.client.send(&request).await;
+        response.as_ref().map(Response::from).unwrap_or_default()
     }
-}
 
-/// Repeats a request while the error is transient.
-async fn retry<F>(path: &str, send: impl Fn() -> F) -> Response
-where
-    F: Future<Output = Response>,
-{
-    let last = Mutex::new(None);
-    let expected = || {
-        format!(
-            "a final response to {path}; the last one was {:?}",
-            last.lock()
-        )
-    };
-    within(TEST_TIMEOUT, expected, || async {
-        let response = send().await;
-        if response.is_transient() {
-            *last.lock() = Some(response);
-            return None;
-        }
-        Some(response)
-    })
-    .await
-}
-
-pub fn new_key() -> String {
-    uuid::Uuid::new_v4().to_string()
+    /// Returns the bytes of a successful response. Panics after any other that is not transient.
+    pub async fn download(&self, request: Request) -> Vec<u8> {
+        eventually(&format!("{} is downloaded", request.path), || async {
+            let file = self.client.send(&request).await.ok()?;
+            Some(Response::from(&file))
+                .filter(|response| !response.is_transient())?
+                .ok();
+            Some(file.body)
+        })
+        .await
+    }
 }

@@ -1,16 +1,19 @@
 //! A driver who is online in a session, sends their position, receives offers, and acts through
 //! the API.
 
-use std::{sync::Arc, time::Duration};
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use futures::{FutureExt as _, SinkExt as _, StreamExt as _};
+use futures::{SinkExt as _, StreamExt as _, channel::mpsc, stream::BoxStream};
+use hexcab_client::{
+    Client, Socket, new_key, ride,
+    wire::{AppMessage, Command, Ping, Status},
+};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::{
     sync::{Notify, watch},
     time::MissedTickBehavior,
 };
-use tokio_tungstenite::tungstenite::Message;
 
 use crate::{
     Api, City, LatLon, Response, TEST_TIMEOUT, city::CityClock, eventually, grpc::Transport,
@@ -35,22 +38,14 @@ pub struct Driver {
 /// The state that the driver's app shares with its connection.
 struct DriverApp {
     position: Mutex<LatLon>,
-    status: Mutex<&'static str>,
+    status: Mutex<Status>,
     received: watch::Sender<Vec<Value>>,
     /// Messages that are not sent yet.
-    unsent: Mutex<Vec<Value>>,
+    unsent: Mutex<Vec<AppMessage>>,
     has_unsent: Notify,
     /// Signals that the position or the status is another one. The app does not wait for the next
     /// ping.
     has_changed: Notify,
-}
-
-impl DriverApp {
-    fn ping(&self, clock: &CityClock) -> Value {
-        let position = *self.position.lock();
-        json!({"type": "ping", "lat": position.lat, "lon": position.lon, "status": *self.status.lock(),
-               "recorded_at_ms": clock.current().now().timestamp_millis()})
-    }
 }
 
 impl Driver {
@@ -74,27 +69,20 @@ impl Driver {
     fn connect(city: &City, city_id: &str, position: LatLon, token: String, id: String) -> Self {
         let app = Arc::new(DriverApp {
             position: Mutex::new(position),
-            status: Mutex::new("available"),
+            status: Mutex::new(Status::Available),
             received: watch::channel(Vec::new()).0,
             unsent: Mutex::default(),
             has_unsent: Notify::new(),
             has_changed: Notify::new(),
         });
-        let url = format!(
-            "{}/v1/driver/ws?city={city_id}&access_token={token}",
-            city.api.gateway().replacen("http", "ws", 1),
+        let session = stay_connected(
+            Arc::clone(&city.api.client),
+            Transport::current(),
+            token.clone(),
+            city_id.to_owned(),
+            app.clone(),
+            city.clock.clone(),
         );
-        let session = match Transport::current() {
-            Some(transport) => stay_connected_over_grpc(
-                transport,
-                token.clone(),
-                city_id.to_owned(),
-                app.clone(),
-                city.clock.clone(),
-            )
-            .boxed(),
-            None => stay_connected(url, app.clone(), city.clock.clone()).boxed(),
-        };
         #[expect(clippy::disallowed_methods, reason = "a test's own task")]
         let task = tokio::spawn(session);
         Self {
@@ -112,8 +100,8 @@ impl Driver {
     }
 
     /// Sets the status: available, en_route, on_trip or offline.
-    pub fn set_status(&self, status: &'static str) {
-        *self.app.status.lock() = status;
+    pub fn set_status(&self, status: &str) {
+        *self.app.status.lock() = Status::parse(status).expect("a status");
         self.app.has_changed.notify_one();
     }
 
@@ -141,8 +129,9 @@ impl Driver {
 
     /// Sends a command for a trip, such as `arrive`.
     pub async fn command(&self, trip: &str, command: &str, body: Value) -> Response {
-        let path = format!("/v1/trips/{trip}/{command}");
-        self.api.post(&self.token, &path, &body).await
+        self.api
+            .submit(&self.token, ride::command(trip, command, body))
+            .await
     }
 
     pub async fn accept(&self, trip: &str, offer: &Value) -> Response {
@@ -150,21 +139,29 @@ impl Driver {
         self.command(trip, "accept", body).await
     }
 
+    /// Waits for an offer of this trip, and accepts it. Panics if that fails.
+    pub async fn take(&self, trip: &str) -> Value {
+        let offer = self.wait_for_offer(trip).await;
+        self.accept(trip, &offer).await.ok()
+    }
+
     /// Reports the arrival at this position.
     pub async fn arrive(&self, trip: &str, pickup: LatLon) -> Response {
         self.move_to(pickup);
-        let body = json!({"position": pickup.json()});
-        self.command(trip, "arrive", body).await
+        self.api
+            .submit(&self.token, ride::arrive(trip, pickup))
+            .await
     }
 
     pub async fn start(&self, trip: &str, code: &str) -> Response {
-        self.command(trip, "start", json!({ "code": code })).await
+        self.api.submit(&self.token, ride::start(trip, code)).await
     }
 
     pub async fn complete(&self, trip: &str, dropoff: LatLon) -> Response {
         self.move_to(dropoff);
-        let body = json!({"position": dropoff.json()});
-        self.command(trip, "complete", body).await
+        self.api
+            .submit(&self.token, ride::complete(trip, dropoff))
+            .await
     }
 
     pub async fn drive(&self, trip: &str, code: &str, pickup: LatLon, dropoff: LatLon) {
@@ -175,9 +172,14 @@ impl Driver {
 
     /// Follows or dismisses a suggestion, and waits until the gateway confirms it.
     pub async fn answer_suggestion(&self, suggestion: &Value, follow: bool) {
-        let request_id = crate::new_key();
-        let answer = if follow { "follow" } else { "dismiss" };
-        let message = json!({"type": answer, "request_id": request_id, "suggestion": suggestion});
+        let request_id = new_key();
+        let suggestion = serde_json::from_value(suggestion.clone()).expect("an id");
+        let answer = if follow {
+            Command::Follow { suggestion }
+        } else {
+            Command::Dismiss { suggestion }
+        };
+        let message = AppMessage::command(&request_id, answer, None);
         self.app.unsent.lock().push(message);
         self.app.has_unsent.notify_one();
         let result = eventually("the answer to the suggestion is confirmed", || async {
@@ -216,11 +218,9 @@ impl Drop for Driver {
 /// own.
 pub async fn wait_until_no_drivers_near(city: &City, position: LatLon) {
     let token = city.api.sign_in("rider").await.0;
-    let lat = position.lat;
-    let lon = position.lon;
-    let path = format!("/v1/nearby?city={}&lat={lat}&lon={lon}", city.id);
+    let request = ride::nearby(&city.id, position).token(token);
     eventually("there are no drivers on the map", || async {
-        let nearby = city.api.get(&token, &path).await;
+        let nearby = city.api.send(request.clone()).await;
         let drivers = nearby.body["drivers"].as_array()?;
         drivers.is_empty().then_some(())
     })
@@ -239,53 +239,64 @@ fn find_offer<'a>(messages: &'a [Value], trip: &str, after: i64) -> Option<&'a V
     })
 }
 
-/// Stays connected, and reconnects whenever the connection to the gateway is lost.
-async fn stay_connected(url: String, app: Arc<DriverApp>, clock: CityClock) {
-    loop {
-        if let Ok((socket, _)) = tokio_tungstenite::connect_async(&url).await {
-            run_session(socket, &app, &clock).await;
+/// A session whose messages have the JSON form of the WebSocket.
+enum Session {
+    WebSocket(Box<Socket>),
+    Grpc(
+        mpsc::Sender<Ping>,
+        BoxStream<'static, Result<Value, tonic::Status>>,
+    ),
+}
+
+impl Session {
+    /// Returns `None` if the connection is lost.
+    async fn send(&mut self, message: AppMessage) -> Option<()> {
+        match (self, message) {
+            (Self::WebSocket(socket), message) => socket.send(message.to_json()).await.ok(),
+            (Self::Grpc(pings, _), AppMessage::Ping(ping)) => pings.send(ping).await.ok(),
+            (Self::Grpc(..), other) => panic!("{other:?} is not translated for gRPC"),
         }
-        tokio::time::sleep(RECONNECT_DELAY).await;
+    }
+
+    async fn next(&mut self) -> Option<Value> {
+        match self {
+            Self::WebSocket(socket) => socket.next_json().await,
+            Self::Grpc(_, messages) => messages.next().await?.ok(),
+        }
     }
 }
 
-async fn stay_connected_over_grpc(
-    transport: Arc<Transport>,
+/// Stays connected, and reconnects whenever the connection to the gateway is lost.
+async fn stay_connected(
+    client: Arc<Client>,
+    transport: Option<Arc<Transport>>,
     token: String,
     city: String,
     app: Arc<DriverApp>,
     clock: CityClock,
 ) {
     loop {
-        let (mut pings, sent) = futures::channel::mpsc::channel(1);
-        let send = async {
-            while pings.send(app.ping(&clock)).await.is_ok() {
-                let interval = clock.current().to_real(PING_INTERVAL);
-                let _ = tokio::time::timeout(interval, app.has_changed.notified()).await;
-            }
+        let session = if let Some(transport) = transport.clone() {
+            let (pings, sent) = mpsc::channel(1);
+            let messages = transport.open_session(&token, &city, sent).await;
+            messages.ok().map(|messages| Session::Grpc(pings, messages))
+        } else {
+            let socket = client.open_driver_socket(&token, &city).await;
+            socket.ok().map(|socket| Session::WebSocket(socket.into()))
         };
-        let receive = async {
-            let Ok(mut messages) = transport.clone().open_session(&token, &city, sent).await else {
-                return;
-            };
-            while let Some(Ok(message)) = messages.next().await {
-                app.received.send_modify(|received| received.push(message));
-            }
-        };
-        futures::future::select(Box::pin(send), Box::pin(receive)).await;
+        if let Some(session) = session {
+            run_session(session, &app, &clock).await;
+        }
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
 
 /// Sends and receives messages until the connection is lost.
-async fn run_session<S>(
-    socket: tokio_tungstenite::WebSocketStream<S>,
+async fn run_session(
+    mut session: Session,
     app: &DriverApp,
     clock: &CityClock,
-) where
-    S: tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin,
-{
-    let (mut outgoing, mut incoming) = socket.split();
+) -> Option<Infallible> {
     let mut pings = tokio::time::interval(clock.current().to_real(PING_INTERVAL));
     pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
     // The previous connection may have been lost before these were sent.
@@ -293,28 +304,21 @@ async fn run_session<S>(
     loop {
         tokio::select! {
             _ = pings.tick() => {
-                if outgoing.send(Message::text(app.ping(clock).to_string())).await.is_err() {
-                    return;
-                }
+                let ping = Ping::new(*app.position.lock(), clock.current().now(), *app.status.lock());
+                session.send(AppMessage::Ping(ping)).await?;
             }
             () = app.has_changed.notified() => pings.reset_immediately(),
             () = app.has_unsent.notified() => {
                 let unsent = app.unsent.lock().clone();
                 for message in unsent {
-                    if outgoing.send(Message::text(message.to_string())).await.is_err() {
-                        return;
-                    }
+                    session.send(message).await?;
                     app.unsent.lock().remove(0);
                 }
             }
-            message = incoming.next() => match message {
-                Some(Ok(Message::Text(text))) => {
-                    let message: Value = serde_json::from_str(&text).expect("JSON from the gateway");
-                    app.received.send_modify(|received| received.push(message));
-                }
-                Some(Ok(_)) => {}
-                Some(Err(_)) | None => return,
-            },
+            message = session.next() => {
+                let message = message?;
+                app.received.send_modify(|received| received.push(message));
+            }
         }
     }
 }

@@ -15,6 +15,7 @@ use std::sync::{
 
 use futures::{StreamExt as _, channel::mpsc::Receiver, stream::BoxStream};
 use hexcab_chassis::status::reason;
+use hexcab_client::wire::Ping;
 use prost_reflect::{DescriptorPool, DynamicMessage, MethodDescriptor, ReflectMessage as _};
 use serde_json::{Value, json};
 use tonic::{
@@ -75,27 +76,26 @@ impl Transport {
     }
 
     /// Returns `None` if the route has no unary RPC.
-    pub(crate) async fn send(&self, request: &reqwest::Request) -> Option<Response> {
-        let path = request.url().path();
+    pub(crate) async fn send(&self, request: &hexcab_client::Request) -> Option<Response> {
+        let url = reqwest::Url::parse(&format!("http://gateway{}", request.path)).expect("a path");
+        let path = url.path();
         let id = path
             .split('/')
             .find(|part| part.parse::<uuid::Uuid>().is_ok());
         let route = id.map_or_else(|| path.to_owned(), |id| path.replace(id, "{id}"));
         let (name, method, route) = hexcab_proto::REST_ROUTES
             .iter()
-            .find(|(_, method, known)| request.method() == *method && *known == route)?;
+            .find(|(_, method, known)| request.method == *method && *known == route)?;
         let rpc = Some(self.rpc(name)).filter(|rpc| !rpc.is_server_streaming())?;
         let operation = Pairing::new(&self.openapi).operation(&rpc, method, route);
-        let header = |name| std::str::from_utf8(request.headers().get(name)?.as_bytes()).ok();
 
-        let body = request.body().and_then(reqwest::Body::as_bytes);
-        let mut sent: Value = serde_json::from_slice(body.unwrap_or(b"{}")).expect("JSON");
-        for (name, value) in request.url().query_pairs() {
+        let mut sent = request.json.clone().unwrap_or_default();
+        for (name, value) in url.query_pairs() {
             sent[&*name] = json!(value);
         }
         sent["id"] = json!(id);
-        sent["Idempotency-Key"] = json!(header("idempotency-key"));
-        let call = authorized(operation.request.to_proto(&sent), header("authorization"));
+        sent["Idempotency-Key"] = json!(request.idempotency_key);
+        let call = authorized(operation.request.to_proto(&sent), request.token.as_deref());
 
         self.calls.fetch_add(1, Ordering::Relaxed);
         let path = format!("/{name}").parse().expect("a path");
@@ -121,17 +121,20 @@ impl Transport {
         self: Arc<Self>,
         token: &str,
         city: &str,
-        pings: Receiver<Value>,
+        pings: Receiver<Ping>,
     ) -> Result<BoxStream<'static, Result<Value, Status>>, Status> {
         let rpc = self.rpc(SESSION);
         let input = rpc.input();
         let shape = self.session_shape(&input.get_field_by_name("ping").expect("a field"));
         let messages = pings.map(move |ping| {
             let mut message = DynamicMessage::new(input.clone());
-            message.set_field_by_name("ping", prost_reflect::Value::Message(shape.to_proto(&ping)));
+            message.set_field_by_name(
+                "ping",
+                prost_reflect::Value::Message(shape.to_proto(&json!(ping))),
+            );
             message
         });
-        let mut call = authorized(messages, Some(&format!("Bearer {token}")));
+        let mut call = authorized(messages, Some(token));
         call.metadata_mut()
             .insert("hexcab-city", city.parse().expect("an id"));
         let path = format!("/{SESSION}").parse().expect("a path");
@@ -178,12 +181,13 @@ impl Transport {
     }
 }
 
-fn authorized<T>(message: T, header: Option<&str>) -> Request<T> {
+fn authorized<T>(message: T, token: Option<&str>) -> Request<T> {
     let mut request = Request::new(message);
-    if let Some(header) = header {
-        request
-            .metadata_mut()
-            .insert("authorization", header.parse().expect("a header"));
+    if let Some(token) = token {
+        request.metadata_mut().insert(
+            "authorization",
+            format!("Bearer {token}").parse().expect("a header"),
+        );
     }
     request
 }

@@ -30,12 +30,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-pub use api::{Api, Response, new_key};
+pub use api::{Api, Response};
 pub use city::{
     City, Requirement, binary, embedded_settings, month_folder, old_release, old_rules, run,
     san_francisco, san_francisco_without_streets,
 };
 pub use driver::{Driver, wait_until_no_drivers_near};
+pub use hexcab_client::{new_key, wire::LatLon};
 pub use process_control::{REPLICATED, SERVICES};
 pub use rider::Rider;
 
@@ -81,27 +82,6 @@ where
         }
     })
     .await
-}
-
-/// A point on the map in degrees, as the REST API has it.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub struct LatLon {
-    pub lat: f64,
-    pub lon: f64,
-}
-
-impl LatLon {
-    pub fn json(self) -> serde_json::Value {
-        serde_json::json!({"lat": self.lat, "lon": self.lon})
-    }
-
-    /// The point this many metres to the north.
-    pub fn north(self, metres: f64) -> Self {
-        Self {
-            lat: self.lat + metres / 111_195.0,
-            ..self
-        }
-    }
 }
 
 /// Civic Center, the pickup in most scenarios.

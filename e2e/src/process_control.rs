@@ -270,14 +270,6 @@ impl City {
         self.wait_until_healthy().await;
     }
 
-    /// The name of the collector, if it runs as a process of the city.
-    pub fn collector_process(&self) -> Option<String> {
-        match &self.process_control {
-            ProcessControl::Compose { .. } => Some(COLLECTOR.to_owned()),
-            ProcessControl::Launcher { .. } | ProcessControl::None => None,
-        }
-    }
-
     /// Makes the collector accept connections without ever responding.
     pub async fn pause_collector(&self) {
         match &self.process_control {

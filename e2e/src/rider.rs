@@ -1,9 +1,10 @@
 //! A rider, who gets quotes, requests trips, polls their state, and cancels them.
 
+use hexcab_client::{Request, ride};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::{Api, FAR_SOUTH, FERRY_BUILDING, LatLon, Response, TEST_TIMEOUT, api::new_key, within};
+use crate::{Api, FAR_SOUTH, FERRY_BUILDING, LatLon, Response, TEST_TIMEOUT, new_key, within};
 
 const FINAL_STATES: [&str; 3] = ["COMPLETED", "CANCELLED", "EXPIRED"];
 
@@ -25,22 +26,19 @@ impl Rider {
     }
 
     pub async fn quote(&self, from: LatLon, to: LatLon) -> Response {
-        let body = json!({"city": "sf", "pickup": from.json(), "dropoff": to.json()});
-        self.api.post(&self.token, "/v1/quotes", &body).await
+        self.api
+            .submit(&self.token, ride::quote("sf", from, to))
+            .await
     }
 
     /// Requests a quote and returns its token. Panics if the request fails.
     pub async fn quote_token(&self, from: LatLon, to: LatLon) -> String {
-        self.quote(from, to).await.ok()["token"]
-            .as_str()
-            .expect("a token")
-            .to_owned()
+        read_text(self.quote(from, to).await, "token")
     }
 
     pub async fn request_with_quote(&self, quote_token: &str, key: &str) -> Response {
-        let body = json!({"quote_token": quote_token});
         self.api
-            .post_with_key(&self.token, "/v1/trips", key, &body)
+            .send(ride::order(quote_token).token(&self.token).key(key))
             .await
     }
 
@@ -51,11 +49,10 @@ impl Rider {
 
     /// A quote for a trip that gets no offer.
     pub async fn unserved_quote_token(&self) -> String {
-        let quote = self
-            .api
-            .post(&self.token, "/v1/quotes", &Self::unserved_ride())
-            .await;
-        quote.ok()["token"].as_str().expect("a token").to_owned()
+        read_text(
+            self.api.submit(&self.token, Self::unserved_quote()).await,
+            "token",
+        )
     }
 
     /// Requests a trip that gets no offer, and returns its ID.
@@ -63,18 +60,18 @@ impl Rider {
         self.order(&self.unserved_quote_token().await).await
     }
 
-    /// The body of a quote for a product that no driver of the scenarios has.
-    pub fn unserved_ride() -> Value {
-        json!({"city": "sf", "product": "xl", "pickup": FAR_SOUTH.json(), "dropoff": FERRY_BUILDING.json()})
+    /// The request of a quote for a product that no driver of the scenarios has.
+    pub fn unserved_quote() -> Request {
+        ride::quote("sf", FAR_SOUTH, FERRY_BUILDING).field("product", "xl")
     }
 
-    async fn order(&self, quote_token: &str) -> String {
-        let trip = self.request_with_quote(quote_token, &new_key()).await.ok();
-        trip["id"].as_str().expect("an id").to_owned()
+    /// Requests a trip with this quote, and returns its ID.
+    pub async fn order(&self, quote_token: &str) -> String {
+        read_text(self.request_with_quote(quote_token, &new_key()).await, "id")
     }
 
     pub async fn trip(&self, id: &str) -> Response {
-        self.api.get(&self.token, &format!("/v1/trips/{id}")).await
+        self.api.send(ride::get_trip(id).token(&self.token)).await
     }
 
     /// Waits until the trip is in this state, and returns it. Panics if the trip ends in another
@@ -99,8 +96,13 @@ impl Rider {
     }
 
     pub async fn cancel(&self, id: &str) -> Response {
-        let path = format!("/v1/trips/{id}/cancel");
-        let body = json!({"reason": "changed_mind"});
-        self.api.post(&self.token, &path, &body).await
+        self.api
+            .submit(&self.token, ride::cancel(id, "changed_mind"))
+            .await
     }
+}
+
+#[track_caller]
+fn read_text(response: Response, field: &str) -> String {
+    response.ok()[field].as_str().expect("a text").to_owned()
 }

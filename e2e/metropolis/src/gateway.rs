@@ -6,16 +6,9 @@ use std::{collections::HashMap, path::Path, time::Duration};
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use hexcab_bench::ride::{OFFERED, Ride};
+use hexcab_client::{Client, Login, Role, Socket};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
-use tokio::{
-    net::TcpStream,
-    time::{Instant, sleep},
-};
-use tokio_tungstenite::{
-    MaybeTlsStream, WebSocketStream, connect_async_with_config,
-    tungstenite::protocol::WebSocketConfig,
-};
+use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 use crate::{
@@ -35,11 +28,9 @@ const SLOW_IDENTITY: Duration = Duration::from_secs(1);
 const CONNECTING_AT_ONCE: usize = 200;
 /// After this time, the gateway asks again for the profiles that it has read at the connection.
 const PROFILES_EXPIRE: Duration = Duration::from_secs(56);
-const READ_BUFFER_BYTES: usize = 4_096;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long after the last event an offer can still arrive.
 const DRAIN: Duration = Duration::from_secs(10);
-
-type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
 
 pub(crate) async fn measure(hexcab: &Path) -> anyhow::Result<Figure> {
     let city = City::start(hexcab, &[]).await?;
@@ -105,11 +96,13 @@ async fn receive_offers(
     sent_at: &Mutex<HashMap<String, Instant>>,
     delays_ms: &mut Vec<f64>,
 ) -> anyhow::Result<()> {
-    let mut messages = stream::select_all(sockets);
-    while let Some(message) = messages.try_next().await? {
-        let Ok(message) = serde_json::from_slice::<Value>(&message.into_data()) else {
-            continue;
-        };
+    let mut messages = stream::select_all(sockets.into_iter().map(|socket| {
+        stream::unfold(socket, async |mut socket| {
+            Some((socket.next_json().await?, socket))
+        })
+        .boxed_local()
+    }));
+    while let Some(message) = messages.next().await {
         if message["type"] == "offer" {
             let trip = message["trip"].as_str().context("an offer has no trip")?;
             delays_ms.extend(
@@ -124,33 +117,24 @@ async fn receive_offers(
 }
 
 async fn connect_all(city: &City, rides: &[Ride]) -> anyhow::Result<Vec<Socket>> {
-    let http = reqwest::Client::new();
-    let users = rides
-        .iter()
-        .flat_map(|ride| [("rider", ride.rider.uuid()), ("driver", ride.driver.uuid())]);
+    let client = Client::new(&city.file.gateway, &city.file.sign_in, CONNECT_TIMEOUT)?;
+    let users = rides.iter().flat_map(|ride| {
+        [
+            (Role::Rider, ride.rider.uuid()),
+            (Role::Driver, ride.driver.uuid()),
+        ]
+    });
     stream::iter(users)
-        .map(|(role, id)| connect(city, &http, role, id))
+        .map(|(role, id)| connect(&client, role, id))
         .buffer_unordered(CONNECTING_AT_ONCE)
         .try_collect()
         .await
 }
 
-async fn connect(
-    city: &City,
-    http: &reqwest::Client,
-    role: &str,
-    id: Uuid,
-) -> anyhow::Result<Socket> {
-    let request = http
-        .post(format!("{}/v1/tokens", city.file.sign_in))
-        .json(&json!({ "role": role, "id": id }));
-    let signed_in: Value = request.send().await?.error_for_status()?.json().await?;
-    let token = signed_in["token"]
-        .as_str()
-        .context("the sign-in has sent no token")?;
-    let gateway = city.file.gateway.replacen("http", "ws", 1);
-    let of_city = if role == "driver" { "&city=sf" } else { "" };
-    let url = format!("{gateway}/v1/{role}/ws?access_token={token}{of_city}");
-    let buffers = WebSocketConfig::default().read_buffer_size(READ_BUFFER_BYTES);
-    Ok(connect_async_with_config(url, Some(buffers), true).await?.0)
+async fn connect(client: &Client, role: Role, id: Uuid) -> anyhow::Result<Socket> {
+    let token = client.sign_in(role, &Login::Id(id)).await?.access_token;
+    Ok(match role {
+        Role::Driver => client.open_driver_socket(&token, "sf").await?,
+        Role::Rider | Role::Operator => client.open_rider_socket(&token).await?,
+    })
 }

@@ -145,7 +145,7 @@ impl<'a> Pairing<'a> {
             flattened: Vec::new(),
         };
         let mut others = Vec::new();
-        // The other fields of `DriverTrip` repeat its `details` for released clients.
+        // The other fields of `DriverTrip` repeat its `details`.
         let fields = message.fields().filter(|field| {
             message.name() != "DriverTrip" || ["details", "yours"].contains(&field.name())
         });

@@ -37,8 +37,7 @@ pub async fn start_at_their_time(city: Arc<City>) {
 
     let driver = Driver::new(&city, PICKUP).await;
     city.advance_clock_to(search_at).await;
-    let offer = driver.wait_for_offer(trip).await;
-    driver.accept(trip, &offer).await.ok();
+    driver.take(trip).await;
     let accepted = rider.wait_for_state(trip, "EN_ROUTE").await;
     assert_eq!(accepted["pickup_at"], booked["pickup_at"]);
     let code = start_code(&accepted);

@@ -79,15 +79,10 @@ pub async fn of_a_key_bill_only_its_customers_and_rename_nobody(city: Arc<City>)
             .expect_error(404, "CUSTOMER_NOT_FOUND");
     }
 
-    let naming = city
-        .api
-        .request("PUT", &format!("/v1/operator/keys/{key}/customers"))
-        .bearer_auth(&office.token)
-        .json(&json!({"customers": [customer]}));
-    assert_eq!(
-        city.api.send(naming).await.ok()["customers"],
-        json!([customer])
-    );
+    let path = format!("/v1/operator/keys/{key}/customers");
+    let naming = json!({"customers": [customer]});
+    let named = city.api.put(&office.token, &path, &naming).await.ok();
+    assert_eq!(named["customers"], json!([customer]));
     let booked = book(&hotel, merged(&billed, &json!({"name": "Room 12"}))).await;
     assert_eq!(booked["billing"]["customer"], customer);
     assert_eq!(booked["passenger_name"], "Room 12");

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use hexcab_client::wire::Status;
 use hexcab_e2e::{City, Driver, LatLon, TEST_TIMEOUT, eventually};
 use hexcab_proto::{
     location::v1::{ListTrackPositionsRequest, location_service_client::LocationServiceClient},
@@ -15,7 +16,7 @@ use crate::{
     DROPOFF, OfferedTrip, PICKUP, offered_trip, offered_trip_with_driver_at,
     positions::{ping, send_pings},
     service_channel, start_code, wait_for_payment,
-    websocket::{connect_rider, next_message},
+    websocket::next_message,
 };
 
 /// A little more than the time in which riders can cancel for free after the acceptance.
@@ -29,7 +30,7 @@ pub async fn during_an_offer_are_free(city: Arc<City>) {
         trip,
         offer,
     } = offered_trip(&city).await;
-    let mut socket = connect_rider(&city, &rider).await;
+    let mut socket = city.api.open_rider_socket(&rider.token).await;
     let cancelled = rider.cancel(&trip).await.ok();
     assert_eq!(cancelled["state"], "CANCELLED");
     assert_eq!(
@@ -94,6 +95,15 @@ async fn wait_for_evidence(driver: &Driver, trip: &str, shows: impl Fn(&Value) -
     .await;
 }
 
+async fn assert_fee_is_captured(city: &City, trip: &str, cancelled: &Value) {
+    let fee = cancelled["charge"]["amount_minor"]
+        .as_i64()
+        .expect("a charge");
+    assert!(fee > 0, "{cancelled}");
+    let intent = wait_for_payment(city, trip, IntentState::Captured).await;
+    assert_eq!(intent.captured.expect("an amount").amount_minor, fee);
+}
+
 pub async fn after_the_free_time_cost_a_fee(city: Arc<City>) {
     let OfferedTrip {
         rider,
@@ -114,12 +124,7 @@ pub async fn after_the_free_time_cost_a_fee(city: Arc<City>) {
     })
     .await;
     let cancelled = rider.cancel(&trip).await.ok();
-    let fee = cancelled["charge"]["amount_minor"]
-        .as_i64()
-        .expect("a charge");
-    assert!(fee > 0, "{cancelled}");
-    let intent = wait_for_payment(&city, &trip, IntentState::Captured).await;
-    assert_eq!(intent.captured.expect("an amount").amount_minor, fee);
+    assert_fee_is_captured(&city, &trip, &cancelled).await;
     driver.go_offline(&city).await;
 }
 
@@ -141,8 +146,7 @@ pub async fn by_an_operator_start_another_search(city: Arc<City>) {
         .await
         .expect_error(409, "TRIP_REASSIGNED");
     let second = Driver::new(&city, PICKUP.north(800.0)).await;
-    let offer = second.wait_for_offer(&trip).await;
-    second.accept(&trip, &offer).await.ok();
+    second.take(&trip).await;
     let accepted = rider.wait_for_state(&trip, "EN_ROUTE").await;
     assert_eq!(accepted["driver"], second.id.as_str());
     assert!(
@@ -174,7 +178,7 @@ pub async fn after_a_no_show_cost_a_fee(city: Arc<City>) {
         send_pings(
             &city,
             &driver.token,
-            &[ping(PICKUP, city.clock().now(), "en_route")],
+            &[ping(PICKUP, city.clock().now(), Status::EnRoute)],
         )
         .await;
     }
@@ -182,11 +186,6 @@ pub async fn after_a_no_show_cost_a_fee(city: Arc<City>) {
     assert_eq!(ended["cancellation"]["reason"], "NO_SHOW", "{ended}");
     assert_eq!(ended["evidence"]["finding"], "WAITED", "{ended}");
     let cancelled = rider.wait_for_state(&trip, "CANCELLED").await;
-    let fee = cancelled["charge"]["amount_minor"]
-        .as_i64()
-        .expect("a charge");
-    assert!(fee > 0, "{cancelled}");
-    let intent = wait_for_payment(&city, &trip, IntentState::Captured).await;
-    assert_eq!(intent.captured.expect("an amount").amount_minor, fee);
+    assert_fee_is_captured(&city, &trip, &cancelled).await;
     driver.go_offline(&city).await;
 }

@@ -140,8 +140,7 @@ pub async fn that_need_a_confirmation_do_not_lose_a_booked_ride() {
     let changed = office.post(&path, json!({"payment_method": "cash"})).await;
     assert_eq!(changed["payment_method"], "CASH");
     let driver = Driver::new(&city, PICKUP).await;
-    let offer = driver.wait_for_offer(trip).await;
-    driver.accept(trip, &offer).await.ok();
+    driver.take(trip).await;
     driver
         .drive(trip, &start_code(&booked), PICKUP, DROPOFF)
         .await;

@@ -59,14 +59,7 @@ async fn accepted_trip_in_new_city(city: &City) -> OfferedTrip {
     let token = quote["token"].as_str().expect("a token");
     let requested = rider.request_with_quote(token, &new_key()).await.ok();
     let trip = requested["id"].as_str().expect("an id").to_owned();
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
-    OfferedTrip {
-        rider,
-        driver,
-        trip,
-        offer,
-    }
+    OfferedTrip::accept(rider, driver, trip).await
 }
 
 async fn wait_for_rules_health(city: &City, expected: ServingStatus) {

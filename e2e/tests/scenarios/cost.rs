@@ -93,8 +93,7 @@ pub async fn of_an_idle_minute_and_a_ride_does_not_grow() {
 
 async fn ride_until_receipt(city: &City, rider: &Rider, driver: &Driver, number: u32) {
     let trip = rider.request(PICKUP, DROPOFF).await;
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
+    driver.take(&trip).await;
     let code = start_code(&rider.trip(&trip).await.ok());
     driver.drive(&trip, &code, PICKUP, DROPOFF).await;
     let has_receipt = format!(

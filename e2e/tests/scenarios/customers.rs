@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use chrono::TimeDelta;
-use hexcab_e2e::{City, Driver, eventually, new_key};
+use hexcab_client::Request;
+use hexcab_e2e::{City, Driver};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
@@ -33,35 +34,17 @@ impl<'a> Office<'a> {
         self.city.api.post(&self.token, &path, &body).await.ok()
     }
 
-    /// Downloads a file, and repeats the request while the gateway has no answer.
     pub async fn download(&self, path: &str) -> Vec<u8> {
-        eventually(&format!("{path} is downloaded"), || async {
-            let request = self.city.api.request("GET", path).bearer_auth(&self.token);
-            let response = request.send().await.ok()?;
-            let status = response.status();
-            let content = response.bytes().await.ok()?;
-            let is_transient = matches!(status.as_u16(), 408 | 429 | 502..=504);
-            let text = String::from_utf8_lossy(&content);
-            assert!(status.is_success() || is_transient, "{path}: {text}");
-            (!is_transient).then(|| content.to_vec())
-        })
-        .await
+        self.city
+            .api
+            .download(Request::get(path).token(&self.token))
+            .await
     }
 
     pub async fn import_statement(&self, statement: &str) -> Value {
-        let key = new_key();
-        let api = &self.city.api;
-        eventually("the statement is imported", || async {
-            let request = api
-                .request("POST", "/v1/operator/bank-statements")
-                .bearer_auth(&self.token)
-                .header("Idempotency-Key", &key)
-                .header("content-type", "application/xml")
-                .body(statement.to_owned());
-            Some(api.send(request).await).filter(|response| !response.is_transient())
-        })
-        .await
-        .ok()
+        let request =
+            Request::post_text("/v1/operator/bank-statements", "application/xml", statement);
+        self.city.api.submit(&self.token, request).await.ok()
     }
 
     /// The invoice as it is now.
@@ -133,8 +116,7 @@ pub async fn bill_a_ride(city: &City, driver: &Driver) -> BilledRide {
     let booked = office.post("trips", order).await;
     assert_eq!(booked["payment_method"], "ACCOUNT", "{booked}");
     let trip = id(&booked).to_owned();
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
+    driver.take(&trip).await;
     driver.arrive(&trip, PICKUP).await.ok();
     driver.start(&trip, &start_code(&booked)).await.ok();
     let completed = driver.complete(&trip, DROPOFF).await.ok();
@@ -172,12 +154,8 @@ pub async fn get_an_invoice_and_pay_it_by_transfer(city: Arc<City>) {
 
     let mut moved = office.get(&customer).await;
     moved["address"]["street"] = json!("2 Harbour St");
-    let request = city
-        .api
-        .request("PUT", &format!("/v1/operator/{customer}"))
-        .bearer_auth(&office.token)
-        .json(&moved);
-    city.api.send(request).await.ok();
+    let path = format!("/v1/operator/{customer}");
+    city.api.put(&office.token, &path, &moved).await.ok();
     let path = format!("invoices/{}/correct", id(&invoice));
     let replacement = office.post(&path, json!({"reason": "moved"})).await;
     assert_eq!(replacement["replaces"], invoice["id"]);

@@ -10,6 +10,7 @@ use std::{sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
 use futures::future::join_all;
+use hexcab_client::wire::Status;
 use hexcab_e2e::{City, LatLon, eventually, new_key};
 use hexcab_types::Timestamp;
 use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
@@ -158,7 +159,11 @@ impl Car {
             send_pings(
                 city,
                 &token,
-                &[ping(PICKUP, city.clock().now() + clock_error, "on_trip")],
+                &[ping(
+                    PICKUP,
+                    city.clock().now() + clock_error,
+                    Status::OnTrip,
+                )],
             )
             .await;
         }
@@ -275,7 +280,7 @@ async fn check_prices(city: &City, quotes: &[Quoted]) {
         let last = ping(
             place(REPORTED_S),
             city.clock().now() + car.clock_error,
-            "offline",
+            Status::Offline,
         );
         send_pings(city, &car.token, &[last]).await;
         if (car.charge_minor - right_minor).abs() * 100 <= right_minor * 3 {

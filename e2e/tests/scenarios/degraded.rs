@@ -8,9 +8,10 @@
 
 pub mod stores;
 
-use std::{future::Future, sync::Arc};
+use std::sync::Arc;
 
-use hexcab_e2e::{City, Driver, LatLon, Response, Rider, eventually, new_key};
+use hexcab_client::{Request, ride};
+use hexcab_e2e::{City, Driver, LatLon, Rider, eventually, new_key};
 use hexcab_proto::payment::v1::IntentState;
 use serde_json::{Value, json};
 
@@ -38,17 +39,14 @@ pub struct ArrivedTrip {
 
 impl ArrivedTrip {
     pub async fn new(city: &City) -> Self {
-        let accepted = accepted_trip(city).await;
-        let rider = accepted.rider;
-        let driver = accepted.driver;
-        let trip = accepted.trip;
-        driver.arrive(&trip, PICKUP).await.ok();
-        let arrived = rider.wait_for_state(&trip, "ARRIVED").await;
+        let ride = accepted_trip(city).await;
+        ride.driver.arrive(&ride.trip, PICKUP).await.ok();
+        let arrived = ride.rider.wait_for_state(&ride.trip, "ARRIVED").await;
         Self {
             code: start_code(&arrived),
-            rider,
-            driver,
-            trip,
+            rider: ride.rider,
+            driver: ride.driver,
+            trip: ride.trip,
         }
     }
 
@@ -60,24 +58,19 @@ impl ArrivedTrip {
         self.driver.complete(&self.trip, DROPOFF).await.ok();
     }
 
-    async fn get_once(&self) -> Response {
-        get_once(&self.rider, &format!("/v1/trips/{}", self.trip)).await
+    fn get_trip(&self) -> Request {
+        ride::get_trip(&self.trip).token(&self.rider.token)
     }
 
-    async fn get_payment_once(&self) -> Response {
-        get_once(&self.rider, &format!("/v1/trips/{}/payment", self.trip)).await
+    fn get_payment(&self) -> Request {
+        Request::get(format!("/v1/trips/{}/payment", self.trip)).token(&self.rider.token)
     }
 
     /// Waits until a tip is refused because the payment service is unavailable.
-    async fn tip_is_refused(&self) {
-        let path = format!("/v1/trips/{}/tip", self.trip);
-        let tip = json!({"amount": {"currency": "USD", "amount_minor": 200}});
-        let rider = &self.rider;
-        let key = new_key();
-        is_refused("a tip", || {
-            rider.api.post_once(&rider.token, &path, &key, &tip)
-        })
-        .await;
+    async fn tip_is_refused(&self, city: &City) {
+        let body = json!({"amount": {"currency": "USD", "amount_minor": 200}});
+        let tip = ride::command(&self.trip, "tip", body).key(new_key());
+        is_refused(city, || tip.clone().token(&self.rider.token)).await;
     }
 
     /// Waits until the payment is captured, and takes the driver offline.
@@ -101,48 +94,35 @@ impl ArrivedTrip {
 
 /// Repeats a request until it fails with 503 because a dependency is unavailable. Requests may time
 /// out until the failure is detected, and while a part hangs. Panics if the request succeeds.
-async fn is_refused<F>(what: &str, send: impl Fn() -> F)
-where
-    F: Future<Output = Response>,
-{
-    let expected = format!("{what} fails because a dependency is unavailable");
+async fn is_refused(city: &City, request: impl Fn() -> Request) {
+    let Request { method, path, .. } = request();
+    let expected = format!("{method} {path} fails because a dependency is unavailable");
     eventually(&expected, || async {
-        let response = send().await;
-        assert!(response.is_transient(), "{what}: {response:?}");
+        let response = city.api.send_once(request()).await;
+        assert!(response.is_transient(), "{method} {path}: {response:?}");
         let is_known = response.status == 503 && response.reason() == "DEPENDENCY_UNAVAILABLE";
         (is_known || (response.status == 504 && City::outages_hang())).then_some(())
     })
     .await;
 }
 
-async fn get_once(rider: &Rider, path: &str) -> Response {
-    rider.api.get_once(&rider.token, path).await
+fn get_quote(rider: &Rider) -> Request {
+    ride::quote("sf", PICKUP, DROPOFF)
+        .token(&rider.token)
+        .key(new_key())
 }
 
-async fn get_map_once(rider: &Rider, position: LatLon) -> Response {
-    get_once(rider, &map_path(position)).await
-}
-
-async fn quote_once(rider: &Rider, from: LatLon) -> Response {
-    let body = json!({"city": "sf", "pickup": from.json(), "dropoff": DROPOFF.json()});
-    rider
-        .api
-        .post_once(&rider.token, "/v1/quotes", &new_key(), &body)
-        .await
+fn get_map(rider: &Rider, position: LatLon) -> Request {
+    ride::nearby("sf", position).token(&rider.token)
 }
 
 const SURGE: &str = "/v1/surge?city=sf";
-
-fn map_path(position: LatLon) -> String {
-    let LatLon { lat, lon } = position;
-    format!("/v1/nearby?city=sf&lat={lat}&lon={lon}")
-}
 
 /// Waits until the map at this position shows drivers, or none.
 async fn wait_for_map(rider: &Rider, position: LatLon, has_drivers: bool) {
     let expected = format!("the map at {position:?} has drivers: {has_drivers}");
     eventually(&expected, || async {
-        let map = rider.api.get(&rider.token, &map_path(position)).await.ok();
+        let map = rider.api.send(get_map(rider, position)).await.ok();
         let drivers = map["drivers"].as_array()?;
         (drivers.is_empty() != has_drivers).then_some(())
     })
@@ -151,11 +131,6 @@ async fn wait_for_map(rider: &Rider, position: LatLon, has_drivers: bool) {
 
 async fn surge_works(rider: &Rider) {
     rider.api.get(&rider.token, SURGE).await.ok();
-}
-
-/// Requests a trip with this quote. Returns its ID.
-async fn request_trip(rider: &Rider, quote_token: &str) -> String {
-    id(&rider.request_with_quote(quote_token, &new_key()).await.ok())
 }
 
 fn id(trip: &Value) -> String {
@@ -181,20 +156,13 @@ pub async fn without_trip_prices_and_positions_work(city: Arc<City>) {
     surge_works(&rider).await;
     ride.driver.move_to(ELSEWHERE);
     wait_for_map(&rider, ELSEWHERE, true).await;
-    let api = &city.api;
-    let body = json!({"quote_token": quote});
-    is_refused("a request", || {
-        api.post_once(&rider.token, "/v1/trips", &key, &body)
-    })
-    .await;
-    is_refused("the trip", || ride.get_once()).await;
-    let path = format!("/v1/trips/{}/start", ride.trip);
-    let start_key = new_key();
-    let code = json!({"code": ride.code});
-    is_refused("the start of the ride", || {
-        api.post_once(&ride.driver.token, &path, &start_key, &code)
-    })
-    .await;
+    let order = ride::order(&quote).token(&rider.token).key(&key);
+    is_refused(&city, || order.clone()).await;
+    is_refused(&city, || ride.get_trip()).await;
+    let start = ride::start(&ride.trip, &ride.code)
+        .token(&ride.driver.token)
+        .key(new_key());
+    is_refused(&city, || start.clone()).await;
 
     city.start_process("trip").await;
     // A refused request had no effect, so its key can be used for another quote. One that has timed
@@ -208,9 +176,7 @@ pub async fn without_trip_prices_and_positions_work(city: Arc<City>) {
     let repeated = id(&rider.request_with_quote(&quote, &key).await.ok());
     assert_eq!(repeated, trip);
     rider.cancel(&trip).await.ok();
-    api.post_with_key(&ride.driver.token, &path, &start_key, &code)
-        .await
-        .ok();
+    city.api.send(start).await.ok();
     ride.end(&city).await;
     offers_work(&city).await;
 }
@@ -224,18 +190,14 @@ pub async fn without_dispatch_requests_are_accepted_and_wait(city: Arc<City>) {
     ride.start().await;
     let operator = city.api.sign_in("operator").await.0;
     let decision = format!("/v1/operator/trips/{trip}/decision");
-    is_refused("the reason for an assignment", || {
-        city.api.get_once(&operator, &decision)
-    })
-    .await;
+    is_refused(&city, || Request::get(&decision).token(&operator)).await;
     assert_eq!(rider.trip(&trip).await.ok()["state"], "REQUESTED");
 
     city.start_process("dispatch").await;
     driver.wait_for_offer(&trip).await;
     rider.cancel(&trip).await.ok();
     driver.go_offline(&city).await;
-    ride.complete().await;
-    ride.wait_until_paid(&city).await;
+    ride.end(&city).await;
 }
 
 /// How old the driver's position can be that the rider's gateway shows without the location
@@ -247,9 +209,9 @@ pub async fn without_location_the_map_is_unavailable(city: Arc<City>) {
     let driver = Driver::new(&city, ELSEWHERE).await;
     let rider = Rider::new(&city.api).await;
     city.stop_process("location").await;
-    is_refused("the map", || get_map_once(&rider, ELSEWHERE)).await;
+    is_refused(&city, || get_map(&rider, ELSEWHERE)).await;
     let quote = rider.quote_token(ELSEWHERE, DROPOFF).await;
-    let trip = request_trip(&rider, &quote).await;
+    let trip = rider.order(&quote).await;
     // The rider's gateway shows a position that it forwarded itself for a few seconds, but nothing
     // older.
     let shown = ride.rider.trip(&ride.trip).await.ok();
@@ -266,8 +228,7 @@ pub async fn without_location_the_map_is_unavailable(city: Arc<City>) {
     driver.wait_for_offer(&trip).await;
     rider.cancel(&trip).await.ok();
     driver.go_offline(&city).await;
-    ride.complete().await;
-    ride.wait_until_paid(&city).await;
+    ride.end(&city).await;
 }
 
 pub async fn without_pricing_existing_quotes_are_valid(city: Arc<City>) {
@@ -276,27 +237,26 @@ pub async fn without_pricing_existing_quotes_are_valid(city: Arc<City>) {
     let rider = Rider::new(&city.api).await;
     let quote = rider.quote_token(ELSEWHERE, DROPOFF).await;
     city.stop_process("pricing").await;
-    let trip = request_trip(&rider, &quote).await;
+    let trip = rider.order(&quote).await;
     driver.wait_for_offer(&trip).await;
-    is_refused("a price", || quote_once(&rider, PICKUP)).await;
-    is_refused("surge", || get_once(&rider, SURGE)).await;
+    is_refused(&city, || get_quote(&rider)).await;
+    is_refused(&city, || Request::get(SURGE).token(&rider.token)).await;
     rider.cancel(&trip).await.ok();
     driver.go_offline(&city).await;
     ride.start().await;
 
     city.start_process("pricing").await;
     rider.quote_token(PICKUP, DROPOFF).await;
-    ride.complete().await;
-    ride.wait_until_paid(&city).await;
+    ride.end(&city).await;
 }
 
 pub async fn without_payment_rides_continue_and_are_paid_later(city: Arc<City>) {
     city.stop_process("payment").await;
     let ride = ArrivedTrip::new(&city).await;
-    is_refused("the payment", || ride.get_payment_once()).await;
+    is_refused(&city, || ride.get_payment()).await;
     ride.start().await;
     ride.complete().await;
-    ride.tip_is_refused().await;
+    ride.tip_is_refused(&city).await;
 
     city.start_process("payment").await;
     ride.wait_until_paid(&city).await;
@@ -308,7 +268,7 @@ pub async fn without_the_processor_rides_continue_and_are_paid_later(city: Arc<C
     ride.start().await;
     ride.complete().await;
     let pending = eventually("the pending payment is shown", || async {
-        Some(ride.get_payment_once().await).filter(|response| response.status == 200)
+        Some(city.api.send_once(ride.get_payment()).await).filter(|response| response.status == 200)
     })
     .await;
     assert_ne!(pending.body["state"], "CAPTURED");
@@ -331,14 +291,13 @@ pub async fn without_identity_access_tokens_are_valid(city: Arc<City>) {
 
     city.start_process("identity").await;
     sign_in::refresh(&city, &session).await.ok();
-    ride.complete().await;
-    ride.wait_until_paid(&city).await;
+    ride.end(&city).await;
 }
 
 /// Waits until new codes and new tokens are refused because identity is unavailable.
 async fn sign_in_is_refused(city: &City, phone: &Phone, session: &Value) {
-    is_refused("a code", || phone.request_code_once(city)).await;
-    is_refused("a new token", || sign_in::refresh_once(city, session)).await;
+    is_refused(city, || phone.code_request()).await;
+    is_refused(city, || sign_in::refresh_request(session)).await;
 }
 
 /// Notification is stopped, too, and for longer: the gateway starts without it, and the ride ends
@@ -347,7 +306,8 @@ pub async fn without_the_gateway_nothing_is_lost(city: Arc<City>) {
     let ride = ArrivedTrip::new(&city).await;
     city.stop_process("notification").await;
     city.stop_process("gateway").await;
-    assert_eq!(ride.get_once().await.status, 0, "there is no connection");
+    let response = city.api.send_once(ride.get_trip()).await;
+    assert_eq!(response.status, 0, "there is no connection");
     // A session can outlast a gateway that hangs, and then gets nothing again.
     let count = if City::outages_hang() {
         0
@@ -364,11 +324,8 @@ pub async fn without_the_gateway_nothing_is_lost(city: Arc<City>) {
             .then_some(())
     })
     .await;
-    is_refused("the list of messages", || {
-        get_once(&ride.rider, "/v1/messages")
-    })
-    .await;
     let token = ride.rider.token.clone();
+    is_refused(&city, || Request::get("/v1/messages").token(&token)).await;
     ride.finish(&city).await;
     offers_work(&city).await;
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Driver, Response, eventually};
+use hexcab_e2e::{City, Driver, Response};
 use serde_json::{Value, json};
 
 use crate::{
@@ -42,8 +42,7 @@ pub async fn books_a_ride_for_a_caller_and_chooses_its_driver(city: Arc<City>) {
         chosen.id.as_str(),
         "{assigned}"
     );
-    let offer = chosen.wait_for_offer(trip).await;
-    let accepted = chosen.accept(trip, &offer).await.ok();
+    let accepted = chosen.take(trip).await;
     assert_eq!(accepted["note_to_driver"], "rings at the back door");
 
     // The operator told the caller the code, and the caller tells it to the driver.
@@ -55,13 +54,7 @@ pub async fn books_a_ride_for_a_caller_and_chooses_its_driver(city: Arc<City>) {
     let caller = json!({"phone": phone.number});
     let path = format!("/v1/operator/riders/{caller_id}/phone");
     let change = json!({"phone": phone.number, "reason": "a new phone"});
-    eventually("the number is changed", || async {
-        let request = city.api.request("PUT", &path).bearer_auth(&operator);
-        let answer = city.api.send(request.json(&change)).await;
-        (!answer.is_transient()).then_some(answer)
-    })
-    .await
-    .ok();
+    city.api.put(&operator, &path, &change).await.ok();
     let rider = rider(&city, &phone.sign_in(&city).await);
     assert_eq!(booked["rider"], rider.id.as_str());
     rider.wait_for_state(trip, "COMPLETED").await;

@@ -55,8 +55,7 @@ pub async fn keep_the_trip_and_its_driver_and_change_who_pays(city: Arc<City>) {
     )
     .await;
     let trip = id(&booked);
-    let offer = driver.wait_for_offer(trip).await;
-    driver.accept(trip, &offer).await.ok();
+    driver.take(trip).await;
 
     let noted = edit(&office, trip, None, json!({"note": "ring twice"})).await;
     assert_eq!(noted["fare"], booked["fare"]);

@@ -54,7 +54,7 @@ async fn request_and_cancel(city: &City, riders: &[Rider]) -> Vec<String> {
     for (rider, trip) in riders.iter().zip(&trips) {
         let decision = format!("/v1/operator/trips/{trip}/decision");
         eventually("dispatch has made a decision", || async {
-            let answer = city.api.get_once(&operator, &decision).await;
+            let answer = city.api.get(&operator, &decision).await;
             (answer.status == 200).then_some(())
         })
         .await;
@@ -105,8 +105,7 @@ pub async fn are_explained_logged_and_analysed() {
     let driver = Driver::new(&city, PICKUP).await;
     let rider = Rider::new(&city.api).await;
     let trip = rider.request(PICKUP, DROPOFF).await;
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
+    driver.take(&trip).await;
     let accepted = rider.wait_for_state(&trip, "EN_ROUTE").await;
     let code = start_code(&accepted);
     driver.drive(&trip, &code, PICKUP, DROPOFF).await;

@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
-use futures::SinkExt as _;
+use hexcab_client::{Request, Socket};
 use hexcab_e2e::{City, Rider, TEST_TIMEOUT, new_key};
+use reqwest::Method;
 use serde_json::{Value, json};
-use tokio_tungstenite::tungstenite::Message;
 
-use crate::{
-    DROPOFF, PICKUP,
-    websocket::{Socket, connect_driver, next_message},
-};
+use crate::{DROPOFF, PICKUP, websocket::next_message};
 
 pub async fn gets_a_clear_error(city: Arc<City>) {
     let api = &city.api;
@@ -52,14 +49,8 @@ pub async fn gets_a_clear_error(city: Arc<City>) {
             "{body}: {response:?}"
         );
     }
-    let request = api.request("POST", "/v1/quotes").bearer_auth(&rider.token);
-    let response = api
-        .send(
-            request
-                .header("content-type", "application/json")
-                .body("{not json"),
-        )
-        .await;
+    let request = Request::post_text("/v1/quotes", "application/json", "{not json");
+    let response = api.send(request.token(&rider.token)).await;
     assert_eq!(response.status, 400, "{response:?}");
     let body = json!({"quote_token": "abc.def.ghi"});
     api.post(&rider.token, "/v1/trips", &body)
@@ -74,12 +65,8 @@ pub async fn gets_a_clear_error(city: Arc<City>) {
         .expect_error(404, "TRIP_NOT_FOUND");
     assert_eq!(api.get(&rider.token, "/v1/trips/7").await.status, 400);
     assert_eq!(api.get(&rider.token, "/v1/nothing").await.status, 404);
-    assert_eq!(
-        api.send(api.request("PUT", "/v1/quotes").bearer_auth(&rider.token))
-            .await
-            .status,
-        405
-    );
+    let put = Request::new(Method::PUT, "/v1/quotes").token(&rider.token);
+    assert_eq!(api.send(put).await.status, 405);
 }
 
 pub async fn cannot_access_the_trips_of_others(city: Arc<City>) {
@@ -110,7 +97,7 @@ pub async fn cannot_access_the_trips_of_others(city: Arc<City>) {
     api.get(&rider.token, "/v1/operator/trips")
         .await
         .expect_error(403, "WRONG_ROLE");
-    let anonymous = api.send(api.request("GET", &path)).await;
+    let anonymous = api.get_without_token(&path).await;
     anonymous.expect_error(401, "TOKEN_MISSING");
     for bad in ["rubbish", "a.b.c", &tampered(&rider.token)] {
         api.get(bad, &path).await.expect_error(401, "TOKEN_INVALID");
@@ -131,7 +118,7 @@ fn tampered(token: &str) -> String {
 
 pub async fn leaves_the_websocket_open(city: Arc<City>) {
     let (token, _) = city.api.sign_in("driver").await;
-    let mut socket = connect_driver(&city, &token).await;
+    let mut socket = city.api.open_driver_socket(&token).await;
     let now = city.clock().now().timestamp_millis();
     let invalid = [
         "{not json".to_owned(),
@@ -140,7 +127,7 @@ pub async fn leaves_the_websocket_open(city: Arc<City>) {
         json!({"type": "ping", "lat": 37.7, "lon": -122.4, "recorded_at_ms": now, "status": "asleep"}).to_string(),
     ];
     for text in invalid {
-        socket.send(Message::text(text.clone())).await.unwrap();
+        socket.send(text.clone()).await.unwrap();
         let response = next(&mut socket).await;
         assert_eq!(response["type"], "error", "{text}: {response}");
         assert!(
@@ -151,10 +138,7 @@ pub async fn leaves_the_websocket_open(city: Arc<City>) {
         );
     }
     let accept = json!({"type": "accept", "request_id": new_key(), "trip": new_key(), "epoch": 1});
-    socket
-        .send(Message::text(accept.to_string()))
-        .await
-        .unwrap();
+    socket.send(accept.to_string()).await.unwrap();
     let response = next(&mut socket).await;
     assert_eq!(
         (response["type"].as_str(), response["ok"].as_bool()),

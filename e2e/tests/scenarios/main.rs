@@ -48,6 +48,7 @@ mod readme;
 mod replicas;
 mod restarts;
 mod ride;
+mod samples;
 mod settlements;
 mod sign_in;
 mod stops;
@@ -242,6 +243,7 @@ fn in_their_own_cities() -> Vec<Scenario> {
         Run::InOwnCity;
         Launcher stories::of_the_tour_pass,
         Launcher cost::of_an_idle_minute_and_a_ride_does_not_grow,
+        Launcher samples::of_every_release_open_and_finish_their_rides,
         Launcher large_fleet::is_shared_among_gateways_and_simulators,
         Launcher stories::find_broken_promises,
         Metrics suggestions::are_followed_or_dismissed,
@@ -306,6 +308,18 @@ async fn accepted_trip(city: &City) -> OfferedTrip {
 }
 
 impl OfferedTrip {
+    /// Waits for the offer of a requested trip, and accepts it.
+    async fn accept(rider: Rider, driver: Driver, trip: String) -> Self {
+        let offer = driver.wait_for_offer(&trip).await;
+        driver.accept(&trip, &offer).await.ok();
+        Self {
+            rider,
+            driver,
+            trip,
+            offer,
+        }
+    }
+
     /// Waits for the receipt of a paid trip.
     async fn receipt_number(&self) -> String {
         let rider = &self.rider;

@@ -38,8 +38,7 @@ pub async fn a_hotel_gets_three_cabs_at_once(city: Arc<City>) {
             "passenger": {"name": guest}, "pickup_place": door, "payment_method": "cash",
         });
         let booked = post("/v1/operator/trips", order).await;
-        let offer = driver.wait_for_offer(id(&booked)).await;
-        let accepted = driver.accept(id(&booked), &offer).await.ok();
+        let accepted = driver.take(id(&booked)).await;
         assert_eq!(accepted["passenger_name"], guest);
         assert_eq!(accepted["pickup_place"], door);
         post(
@@ -80,8 +79,7 @@ pub async fn an_open_order_gets_a_destination_and_a_toll(city: Arc<City>) {
     let ordered = rider.request_with_quote(token, &new_key()).await.ok();
     assert_eq!(ordered["dropoff"], Value::Null);
     let trip = id(&ordered);
-    let offer = driver.wait_for_offer(trip).await;
-    driver.accept(trip, &offer).await.ok();
+    driver.take(trip).await;
     wait_for_payment(&city, trip, IntentState::Held).await;
 
     let conversation = format!("/v1/trips/{trip}/conversation");

@@ -48,14 +48,7 @@ pub async fn reach_a_sleeping_driver_and_another_system(city: Arc<City>) {
     assert!(ttl <= 60, "it expires with the offer, not after {ttl} s");
 
     let driver = Driver::with_token(&city, PICKUP, token, id);
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
-    let ride = OfferedTrip {
-        rider,
-        driver,
-        trip,
-        offer,
-    };
+    let ride = OfferedTrip::accept(rider, driver, trip).await;
     ride.finish(&city).await;
     consumer.check_ride(&ride.trip).await;
     ride.driver.go_offline(&city).await;

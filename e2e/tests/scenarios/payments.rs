@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use hexcab_client::Request;
 use hexcab_e2e::{City, Driver, Rider, eventually, new_key};
 use hexcab_proto::payment::v1::IntentState;
 use hexcab_types::{Currency, Money};
@@ -208,11 +209,7 @@ async fn check_receipt(city: &City, ride: &CompletedRide) {
     assert_eq!(receipt["tax_bp"], 325, "{receipt}");
     assert!(receipt["route"]["dropoff"].is_object(), "{receipt}");
     let page = receipt["page"].as_str().unwrap();
-    let text = eventually("the page of the receipt is shown", || async {
-        let response = city.api.request("GET", page).send().await.ok()?;
-        response.error_for_status().ok()?.text().await.ok()
-    })
-    .await;
+    let text = String::from_utf8(city.api.download(Request::get(page)).await).unwrap();
     assert!(text.contains(receipt["number"].as_str().unwrap()), "{text}");
 }
 

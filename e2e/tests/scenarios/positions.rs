@@ -6,6 +6,10 @@ use std::{
 };
 
 use chrono::TimeDelta;
+use hexcab_client::{
+    ride,
+    wire::{Ping, Status},
+};
 use hexcab_e2e::{City, LatLon, eventually};
 use hexcab_proto::payment::v1::IntentState;
 use hexcab_types::Timestamp;
@@ -16,13 +20,18 @@ use crate::{PICKUP, offered_trip_with_driver_at, wait_for_payment};
 /// A leg has this many positions, which are 4 s and 40 m apart.
 const STEPS: u32 = 30;
 
-pub fn ping(at: LatLon, time: Timestamp, status: &str) -> Value {
-    json!({"lat": at.lat, "lon": at.lon, "status": status, "accuracy_m": 15, "recorded_at_ms": time.timestamp_millis()})
+pub const fn ping(at: LatLon, time: Timestamp, status: Status) -> Ping {
+    Ping {
+        accuracy_m: Some(15),
+        ..Ping::new(at, time, status)
+    }
 }
 
-pub async fn send_pings(city: &City, token: &str, pings: &[Value]) {
-    let body = json!({"city": "sf", "pings": pings});
-    city.api.post(token, "/v1/driver/pings", &body).await.ok();
+pub async fn send_pings(city: &City, token: &str, pings: &[Ping]) {
+    city.api
+        .submit(token, ride::report_pings("sf", pings))
+        .await
+        .ok();
 }
 
 /// Drives from one distance north of the pickup to another. The phone sends it all at the end, and
@@ -30,7 +39,7 @@ pub async fn send_pings(city: &City, token: &str, pings: &[Value]) {
 async fn drive_with_bad_phone(city: &City, token: &str, from_m: f64, to_m: f64) {
     let begun = city.clock().now();
     city.advance_clock(Duration::from_secs(4) * STEPS).await;
-    let pings: Vec<Value> = (0..=STEPS)
+    let pings: Vec<Ping> = (0..=STEPS)
         .map(|step| {
             let mut at =
                 PICKUP.north(from_m + (to_m - from_m) * f64::from(step) / f64::from(STEPS));
@@ -42,7 +51,7 @@ async fn drive_with_bad_phone(city: &City, token: &str, from_m: f64, to_m: f64) 
             ping(
                 at,
                 begun + TimeDelta::seconds(4 * i64::from(step)),
-                "on_trip",
+                Status::OnTrip,
             )
         })
         .collect();
@@ -61,7 +70,7 @@ pub async fn of_a_bad_phone_give_the_distance_after_crashes(city: Arc<City>) {
     drive_with_bad_phone(&city, &token, 0.0, 1_200.0).await;
     // Location acknowledges a position when its track is saved, or after a second.
     eventually("the positions are saved", || async {
-        let standing = ping(PICKUP.north(1_200.0), city.clock().now(), "on_trip");
+        let standing = ping(PICKUP.north(1_200.0), city.clock().now(), Status::OnTrip);
         let sent = Instant::now();
         send_pings(&city, &token, &[standing]).await;
         (sent.elapsed() < Duration::from_secs(1)).then_some(())
@@ -88,7 +97,7 @@ pub async fn of_a_bad_phone_give_the_distance_after_crashes(city: Arc<City>) {
     send_pings(
         &city,
         &token,
-        &[ping(PICKUP, city.clock().now(), "offline")],
+        &[ping(PICKUP, city.clock().now(), Status::Offline)],
     )
     .await;
 }

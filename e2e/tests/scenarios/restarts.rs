@@ -2,7 +2,6 @@
 //! client fails.
 
 use std::{
-    future::Future,
     sync::{
         Arc,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -11,12 +10,13 @@ use std::{
 };
 
 use futures::future::join_all;
-use hexcab_e2e::{Api, City, REPLICATED, Response, Rider, SERVICES, new_key};
+use hexcab_client::{Request, ride};
+use hexcab_e2e::{Api, City, REPLICATED, Rider, SERVICES, new_key};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::MissedTickBehavior;
 
-use crate::degraded::ArrivedTrip;
+use crate::{PICKUP, degraded::ArrivedTrip};
 
 /// The number of riders who send requests at the same time.
 const RIDERS: usize = 4;
@@ -116,61 +116,43 @@ impl Load {
         let mut pace = tokio::time::interval(REQUEST_INTERVAL);
         pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
         while !self.is_over.load(Ordering::Relaxed) {
-            let request = Rider::unserved_ride();
-            let quote = self.post(n, &rider, "/v1/quotes", &request).await;
+            let post = |request: Request| self.call(n, request.token(&rider.token).key(new_key()));
+            let quote = post(Rider::unserved_quote()).await;
             pace.tick().await;
-            let request = json!({"quote_token": quote["token"]});
-            let trip = self.post(n, &rider, "/v1/trips", &request).await;
+            let trip = post(ride::order(quote["token"].as_str().unwrap_or_default())).await;
             pace.tick().await;
-            let own = format!("/v1/trips/{}", trip["id"].as_str().unwrap_or_default());
-            for path in [own.as_str(), "/v1/trips", NEARBY, "/v1/surge?city=sf"] {
-                self.call(n, path, |gateway| {
-                    let token = rider.token.clone();
-                    let path = path.to_owned();
-                    async move { gateway.get_once(&token, &path).await }
-                })
-                .await;
+            let id = trip["id"].as_str().unwrap_or_default();
+            // The map is that at the position of the ride's driver.
+            for read in [
+                ride::get_trip(id),
+                Request::get("/v1/trips"),
+                ride::nearby("sf", PICKUP),
+                Request::get("/v1/surge?city=sf"),
+            ] {
+                self.call(n, read.token(&rider.token)).await;
                 pace.tick().await;
             }
-            let reason = json!({"reason": "changed_mind"});
-            self.post(n, &rider, &format!("{own}/cancel"), &reason)
-                .await;
+            post(ride::cancel(id, "changed_mind")).await;
             pace.tick().await;
         }
     }
 
-    async fn post(&self, n: usize, rider: &Rider, path: &str, body: &Value) -> Value {
-        let key = new_key();
-        self.call(n, path, |gateway| {
-            let token = rider.token.clone();
-            let path = path.to_owned();
-            let key = key.clone();
-            let body = body.clone();
-            async move { gateway.post_once(&token, &path, &key, &body).await }
-        })
-        .await
-    }
-
     /// Sends a request. Each further attempt goes to the next gateway.
-    async fn call<F>(&self, n: usize, what: &str, send: impl Fn(Api) -> F) -> Value
-    where
-        F: Future<Output = Response>,
-    {
+    async fn call(&self, n: usize, request: Request) -> Value {
         self.calls.fetch_add(1, Ordering::Relaxed);
         let gateways = self.gateways[n].iter().cycle().skip(n).take(self.attempts);
         let mut errors = Vec::new();
         for gateway in gateways {
-            let response = send(gateway.clone()).await;
+            let response = gateway.send_once(request.clone()).await;
             if (200..300).contains(&response.status) {
                 return response.body;
             }
             errors.push(format!("{} {}", response.status, response.body));
         }
         let errors = errors.join(", then ");
-        self.failed.lock().push(format!("{what}: {errors}"));
+        self.failed
+            .lock()
+            .push(format!("{}: {errors}", request.path));
         Value::Null
     }
 }
-
-/// The map at the position of the ride's driver.
-const NEARBY: &str = "/v1/nearby?city=sf&lat=37.7793&lon=-122.4193";

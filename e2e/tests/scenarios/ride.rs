@@ -3,25 +3,22 @@
 use std::{sync::Arc, time::Duration};
 
 use hexcab_chassis::client::{ClientConfig, channel};
+use hexcab_client::wire::{AppMessage, Command, Ping, Status};
 use hexcab_e2e::{Api, City, Rider, TEST_TIMEOUT, eventually, new_key, wait_until_no_drivers_near};
 use hexcab_proto::{
-    common::v1::LatLng,
     gateway::v1::{
-        DriverPing, OfferAnswer, OpenSessionRequest, TripAction,
         driver_app_service_client::DriverAppServiceClient,
-        open_session_request::Message as AppMessage,
-        open_session_response::Message as DriverMessage, trip_action::Step,
+        open_session_response::Message as DriverMessage,
     },
-    location::v1::DriverStatus,
     payment::v1::IntentState,
 };
 use serde_json::Value;
-use tokio::{sync::mpsc::Sender, time::MissedTickBehavior};
+use tokio::time::MissedTickBehavior;
 use tonic::Request;
 
 use crate::{
     DROPOFF, OfferedTrip, PICKUP, offered_trip, start_code, wait_for_payment,
-    websocket::{connect_rider, next_message},
+    websocket::next_message,
 };
 
 /// The time between two pings, in city time.
@@ -113,14 +110,29 @@ pub async fn works_for_a_grpc_driver_and_a_websocket_rider(city: Arc<City>) {
     request
         .metadata_mut()
         .insert("authorization", format!("Bearer {token}").parse().unwrap());
-    let ping = |status| send(&outgoing, ping_message(&city, status));
-    ping(DriverStatus::Available).await;
+    let outgoing = &outgoing;
+    let send = |message: AppMessage| async move {
+        outgoing
+            .send(message.into())
+            .await
+            .expect("the session is open")
+    };
+    let ping = |status| {
+        send(AppMessage::Ping(Ping::new(
+            PICKUP,
+            city.clock().now(),
+            status,
+        )))
+    };
+    let command = |command| send(AppMessage::command(new_key(), command, None));
+    ping(Status::Available).await;
     let mut incoming = client.open_session(request).await.unwrap().into_inner();
 
     let rider = Rider::new(&city.api).await;
-    let mut updates = connect_rider(&city, &rider).await;
+    let mut updates = city.api.open_rider_socket(&rider.token).await;
     let trip = rider.request(PICKUP, DROPOFF).await;
     let name = format!("trips/{trip}");
+    let id = trip.parse().unwrap();
 
     let mut pings = tokio::time::interval(city.clock().to_real(PING_INTERVAL));
     pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -130,7 +142,7 @@ pub async fn works_for_a_grpc_driver_and_a_websocket_rider(city: Arc<City>) {
         loop {
             let response = tokio::select! {
                 _ = pings.tick() => {
-                    ping(DriverStatus::Available).await;
+                    ping(Status::Available).await;
                     continue;
                 }
                 update = next_message(&mut updates) => {
@@ -142,13 +154,11 @@ pub async fn works_for_a_grpc_driver_and_a_websocket_rider(city: Arc<City>) {
             let message = response.expect("the session stays open").message.unwrap();
             let result = match message {
                 DriverMessage::Offer(offer) if offer.trip == name => {
-                    let answer = OfferAnswer {
-                        request_id: new_key(),
-                        trip: offer.trip,
+                    command(Command::Accept {
+                        trip: id,
                         epoch: offer.epoch,
-                        accept: true,
-                    };
-                    send(&outgoing, AppMessage::Answer(answer)).await;
+                    })
+                    .await;
                     continue;
                 }
                 DriverMessage::Offer(_)
@@ -164,24 +174,24 @@ pub async fn works_for_a_grpc_driver_and_a_websocket_rider(city: Arc<City>) {
             assert_eq!(result.reason, "", "{result:?}");
             states.push(result.state.clone());
             let step = match result.state.as_str() {
-                "EN_ROUTE" => Step::Arrive(lat_lng()),
+                "EN_ROUTE" => Command::Arrive {
+                    trip: id,
+                    at: PICKUP,
+                },
                 "ARRIVED" => {
                     // The rider's app may receive its updates later than the driver's app.
                     while code.is_none() {
                         code = shown_code(&next_message(&mut updates).await);
                     }
-                    Step::Start(code.clone().unwrap())
+                    Command::Start {
+                        trip: id,
+                        code: code.clone().unwrap(),
+                    }
                 }
-                "IN_PROGRESS" => Step::Complete(lat_lng()),
+                "IN_PROGRESS" => Command::complete(id, PICKUP),
                 _ => break,
             };
-            let action = TripAction {
-                request_id: new_key(),
-                trip: name.clone(),
-                step: Some(step),
-                ..TripAction::default()
-            };
-            send(&outgoing, AppMessage::Action(action)).await;
+            command(step).await;
         }
     };
     tokio::time::timeout(TEST_TIMEOUT, ride)
@@ -190,34 +200,11 @@ pub async fn works_for_a_grpc_driver_and_a_websocket_rider(city: Arc<City>) {
     assert_eq!(states, ["EN_ROUTE", "ARRIVED", "IN_PROGRESS", "COMPLETED"]);
     let completed = rider.wait_for_state(&trip, "COMPLETED").await;
     assert_eq!(completed["driver"], driver.as_str());
-    ping(DriverStatus::Offline).await;
+    ping(Status::Offline).await;
     wait_until_no_drivers_near(&city, PICKUP).await;
 }
 
 /// The start code in an update of the rider's app, if it has one.
 fn shown_code(update: &Value) -> Option<String> {
     update["trip"]["start_code"].as_str().map(str::to_owned)
-}
-
-async fn send(outgoing: &Sender<OpenSessionRequest>, message: AppMessage) {
-    let request = OpenSessionRequest {
-        message: Some(message),
-    };
-    outgoing.send(request).await.expect("the session is open");
-}
-
-fn ping_message(city: &City, status: DriverStatus) -> AppMessage {
-    AppMessage::Ping(DriverPing {
-        position: Some(lat_lng()),
-        record_time_ms: city.clock().now().timestamp_millis(),
-        status: status.into(),
-        ..DriverPing::default()
-    })
-}
-
-fn lat_lng() -> LatLng {
-    LatLng {
-        lat_e7: (PICKUP.lat * 1e7) as i32,
-        lon_e7: (PICKUP.lon * 1e7) as i32,
-    }
 }

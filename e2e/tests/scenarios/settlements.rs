@@ -41,10 +41,7 @@ pub async fn turn_unpaid_cash_into_a_debt_that_the_office_can_correct(city: Arc<
         json!({"quote_token": rider.quote_token(PICKUP, DROPOFF).await, "payment_method": "CASH"});
     let ordered = city.api.post(&rider.token, "/v1/trips", &order).await.ok();
     let trip = id(&ordered);
-    driver
-        .accept(trip, &driver.wait_for_offer(trip).await)
-        .await
-        .ok();
+    driver.take(trip).await;
     driver.start(trip, &start_code(&ordered)).await.ok();
     let ended = driver
         .command(

@@ -5,6 +5,7 @@ use std::sync::{
     atomic::{AtomicU32, Ordering},
 };
 
+use hexcab_client::Request;
 use hexcab_e2e::{City, Driver, Response, Rider, eventually, new_key};
 use serde_json::{Value, json};
 
@@ -38,16 +39,13 @@ impl Phone {
         Self { role, number }
     }
 
-    pub async fn request_code_once(&self, city: &City) -> Response {
-        city.api
-            .post_without_token_once(SEND_CODE, &new_key(), &self.owner())
-            .await
+    pub fn code_request(&self) -> Request {
+        Request::post(SEND_CODE, self.owner()).key(new_key())
     }
 
     /// Requests a code, and waits until it is sent.
     pub async fn code(&self, city: &City) -> String {
-        let response = city.api.post_without_token(SEND_CODE, &self.owner()).await;
-        response.ok();
+        city.api.send(self.code_request()).await.ok();
         city.api.sign_in_code(&self.number).await
     }
 
@@ -71,20 +69,11 @@ impl Phone {
 
 /// Exchanges the refresh token of a session for new tokens.
 pub async fn refresh(city: &City, session: &Value) -> Response {
-    city.api
-        .post_without_token(REFRESH, &refresh_body(session))
-        .await
+    city.api.send(refresh_request(session)).await
 }
 
-/// Refreshes a session without retries.
-pub async fn refresh_once(city: &City, session: &Value) -> Response {
-    city.api
-        .post_without_token_once(REFRESH, &new_key(), &refresh_body(session))
-        .await
-}
-
-fn refresh_body(session: &Value) -> Value {
-    json!({"refresh_token": session["refresh_token"]})
+pub fn refresh_request(session: &Value) -> Request {
+    Request::post(REFRESH, json!({"refresh_token": session["refresh_token"]})).key(new_key())
 }
 
 pub fn rider(city: &City, session: &Value) -> Rider {

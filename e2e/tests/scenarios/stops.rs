@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use chrono::TimeDelta;
+use hexcab_client::wire::Status;
 use hexcab_e2e::{City, Driver, Rider, eventually};
 use hexcab_proto::payment::v1::IntentState;
 use hexcab_types::Timestamp;
@@ -28,10 +29,7 @@ pub async fn charge_the_waiting_that_they_have_announced(city: Arc<City>) {
     let order = json!({"quote_token": quote["token"]});
     let ordered = city.api.post(&rider.token, "/v1/trips", &order).await.ok();
     let trip = id(&ordered);
-    driver
-        .accept(trip, &driver.wait_for_offer(trip).await)
-        .await
-        .ok();
+    driver.take(trip).await;
     driver.start(trip, &start_code(&ordered)).await.ok();
     driver.set_status("on_trip");
     let paid_from = async || {
@@ -43,7 +41,7 @@ pub async fn charge_the_waiting_that_they_have_announced(city: Arc<City>) {
     let announced = eventually("the rider is told when waiting costs money", paid_from).await;
     city.advance_clock_to(announced + TimeDelta::minutes(2))
         .await;
-    let seen = ping(PICKUP, city.clock().now(), "on_trip");
+    let seen = ping(PICKUP, city.clock().now(), Status::OnTrip);
     send_pings(&city, &driver.token, &[seen]).await;
     driver.move_to(PICKUP.north(300.0));
     eventually("the car has left the stop", || async {

@@ -96,8 +96,7 @@ pub async fn are_followed_or_dismissed() {
     );
     let rider = Rider::new(&city.api).await;
     let trip = rider.request(PICKUP, DROPOFF).await;
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
+    driver.take(&trip).await;
     let accepted = rider.wait_for_state(&trip, "EN_ROUTE").await;
     raise_base_fare(folder.path());
 

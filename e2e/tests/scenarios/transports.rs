@@ -121,14 +121,7 @@ pub async fn show_the_same_ride_and_share_idempotency_keys(city: Arc<City>) {
         .as_str()
         .unwrap()
         .to_owned();
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
-    let ride = OfferedTrip {
-        rider,
-        driver,
-        trip,
-        offer,
-    };
+    let ride = OfferedTrip::accept(rider, driver, trip).await;
     ride.finish(&city).await;
     ride.receipt_number().await;
     for part in ["", "/payment", "/receipt"] {
@@ -173,10 +166,7 @@ pub async fn let_an_api_key_order_and_watch_for_a_caller(city: Arc<City>) {
     let trip = booked["id"].as_str().unwrap();
 
     let mut updates = watch(&city, key, trip, 1).await;
-    driver
-        .accept(trip, &driver.wait_for_offer(trip).await)
-        .await
-        .ok();
+    driver.take(trip).await;
     let mut seen = Vec::new();
     let position = loop {
         let update = timeout(TEST_TIMEOUT, updates.message())

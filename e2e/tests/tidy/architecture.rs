@@ -154,7 +154,11 @@ fn simulated_people_call_only_the_gateway() {
         .map(|service| format!("{service}_service_client"));
     let mut clients = lines_with(
         &["_service_client"],
-        &["libs/tools/simulator/src", "services/cli/src/story"],
+        &[
+            "libs/tools/client/src",
+            "libs/tools/simulator/src",
+            "services/cli/src/story",
+        ],
     );
     clients.retain(|line| !public.iter().any(|client| line.contains(client)));
     assert_no_violations(clients);

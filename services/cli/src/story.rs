@@ -8,8 +8,8 @@
 //! - [`facts`]: what can be expected; [`tempo`]: the speed of the clock
 //! - [`evidence`], [`junit`]: the reports
 //!
-//! Invariants: people use only the public API, through the simulator's client. However a story ends,
-//! its faults are undone, its open trips are cancelled, and its drivers go offline.
+//! Invariants: people use only the public API, through [`hexcab_client`]. However a story ends, its
+//! faults are undone, its open trips are cancelled, and its drivers go offline.
 
 mod actions;
 mod app;

@@ -1,28 +1,24 @@
 //! Sends what an app has stored, back to back and without waiting for results where the transport
 //! allows that.
 
-use futures::{SinkExt as _, StreamExt as _, stream};
+use futures::stream;
 use hexcab_chassis::{
     Secret,
     client::{ClientConfig, channel},
 };
+use hexcab_client::{
+    ride,
+    wire::{AppMessage, Command, Status},
+};
 use hexcab_e2e::{City, LatLon};
-use hexcab_proto::{
-    common::v1::LatLng,
-    gateway::v1::{
-        DriverPing, OpenSessionRequest, TripAction,
-        driver_app_service_client::DriverAppServiceClient, open_session_request,
-        open_session_response, trip_action::Step,
-    },
-    location::v1::DriverStatus,
+use hexcab_proto::gateway::v1::{
+    OpenSessionRequest, driver_app_service_client::DriverAppServiceClient, open_session_response,
 };
 use hexcab_types::Timestamp;
-use serde_json::json;
-use tokio_tungstenite::tungstenite::Message;
 
 use crate::{
     positions::{ping, send_pings},
-    websocket::{connect_driver, next_message},
+    websocket::next_message,
 };
 
 /// The gateway runs at most eight commands of a session.
@@ -70,47 +66,28 @@ impl App<'_> {
     async fn send_over_rest(&self, stored: &[Stored]) {
         for Stored { at, time, step } in stored {
             let Some((name, key)) = step else {
-                send_pings(self.city, self.token, &[ping(*at, *time, "on_trip")]).await;
+                send_pings(self.city, self.token, &[ping(*at, *time, Status::OnTrip)]).await;
                 continue;
             };
-            let mut body = match *name {
-                "start" => json!({"code": self.code}),
-                _ => json!({"position": at.json()}),
+            let request = match *name {
+                "arrive" => ride::arrive(self.trip, *at),
+                "start" => ride::start(self.trip, self.code),
+                _ => ride::complete(self.trip, *at),
             };
-            body["recorded_at_ms"] = time.timestamp_millis().into();
-            let path = format!("/v1/trips/{}/{name}", self.trip);
-            self.city
-                .api
-                .post_with_key(self.token, &path, key, &body)
-                .await;
+            let request = request.field("recorded_at_ms", time.timestamp_millis());
+            self.city.api.send(request.token(self.token).key(key)).await;
         }
     }
 
     async fn send_over_websocket(&self, stored: &[Stored]) {
-        let mut socket = connect_driver(self.city, self.token).await;
-        for Stored { at, time, step } in stored {
-            let mut message = match step {
-                None => ping(*at, *time, "on_trip"),
-                Some(("start", key)) => {
-                    json!({"request_id": key, "trip": self.trip, "code": self.code})
-                }
-                Some((_, key)) => {
-                    json!({"request_id": key, "trip": self.trip, "lat": at.lat, "lon": at.lon})
-                }
-            };
-            message["type"] = step.as_ref().map_or("ping", |(name, _)| name).into();
-            message["recorded_at_ms"] = time.timestamp_millis().into();
-            socket
-                .feed(Message::text(message.to_string()))
-                .await
-                .unwrap();
-        }
-        socket.flush().await.unwrap();
+        let mut socket = self.city.api.open_driver_socket(self.token).await;
+        let texts = Vec::from_iter(stored.iter().map(|it| self.to_message(it).to_json()));
+        socket.send_all(texts).await.unwrap();
         for _step in stored.iter().filter(|it| it.step.is_some()) {
             while next_message(&mut socket).await["type"] != "result" {}
         }
-        socket.close(None).await.unwrap();
-        while let Some(Ok(_)) = socket.next().await {}
+        socket.close().await;
+        socket.drain().await;
     }
 
     async fn send_over_grpc(&self, stored: &[Stored]) {
@@ -119,9 +96,11 @@ impl App<'_> {
             service_token: Some(Secret::new(self.token)),
         };
         let gateway = channel(self.city.file["gateway_grpc"].as_str().unwrap(), &config).unwrap();
-        let messages = Vec::from_iter(stored.iter().map(|it| OpenSessionRequest {
-            message: Some(self.to_proto(it)),
-        }));
+        let messages = Vec::from_iter(
+            stored
+                .iter()
+                .map(|it| OpenSessionRequest::from(self.to_message(it))),
+        );
         let mut client = DriverAppServiceClient::new(gateway);
         let mut responses = client
             .open_session(stream::iter(messages))
@@ -141,32 +120,19 @@ impl App<'_> {
         );
     }
 
-    fn to_proto(&self, Stored { at, time, step }: &Stored) -> open_session_request::Message {
-        let position = LatLng {
-            lat_e7: (at.lat * 1e7).round() as i32,
-            lon_e7: (at.lon * 1e7).round() as i32,
-        };
-        let record_time_ms = time.timestamp_millis();
+    fn to_message(&self, &Stored { at, time, ref step }: &Stored) -> AppMessage {
         let Some((name, key)) = step else {
-            return open_session_request::Message::Ping(DriverPing {
-                position: Some(position),
-                record_time_ms,
-                status: DriverStatus::OnTrip.into(),
-                accuracy_m: 15,
-                speed_cm_s: u32::MAX,
-                ..DriverPing::default()
-            });
+            return AppMessage::Ping(ping(at, time, Status::OnTrip));
         };
-        open_session_request::Message::Action(TripAction {
-            request_id: key.clone(),
-            trip: format!("trips/{}", self.trip),
-            step: Some(match *name {
-                "arrive" => Step::Arrive(position),
-                "start" => Step::Start(self.code.to_owned()),
-                _ => Step::Complete(position),
-            }),
-            record_time_ms,
-            ..TripAction::default()
-        })
+        let trip = self.trip.parse().unwrap();
+        let command = match *name {
+            "arrive" => Command::Arrive { trip, at },
+            "start" => Command::Start {
+                trip,
+                code: self.code.to_owned(),
+            },
+            _ => Command::complete(trip, at),
+        };
+        AppMessage::command(key, command, Some(time))
     }
 }

@@ -3,20 +3,20 @@
 use std::sync::Arc;
 
 use hexcab_chassis::DEPENDENCIES_HEALTH;
+use hexcab_client::{Socket, ride};
 use hexcab_e2e::{City, Driver, Rider, TEST_TIMEOUT, eventually, new_key};
-use serde_json::json;
 use tonic::transport::{Channel, Endpoint};
 use tonic_health::pb::{
     HealthCheckRequest, health_check_response::ServingStatus, health_client::HealthClient,
 };
 
 use super::{
-    ArrivedTrip, DROPOFF, ELSEWHERE, PICKUP, is_refused, offers_work, quote_once, request_trip,
+    ArrivedTrip, DROPOFF, ELSEWHERE, PICKUP, get_quote, is_refused, offers_work,
     sign_in_is_refused, surge_works, wait_for_map,
 };
 use crate::{
     sign_in::{self, Phone},
-    websocket::{Socket, connect_rider, next_message},
+    websocket::next_message,
 };
 
 pub async fn without_kafka_commands_work_and_events_follow_later(city: Arc<City>) {
@@ -25,9 +25,9 @@ pub async fn without_kafka_commands_work_and_events_follow_later(city: Arc<City>
     let run_ids = city.service_run_ids().await;
     city.stop_process("kafka").await;
     stay_in_service(&city, &["trip", "pricing", "dispatch", "payment"]).await;
-    let mut socket = connect_rider(&city, &ride.rider).await;
+    let mut socket = city.api.open_rider_socket(&ride.rider.token).await;
     let quote = rider.quote_token(ELSEWHERE, DROPOFF).await;
-    let trip = request_trip(&rider, &quote).await;
+    let trip = rider.order(&quote).await;
     ride.driver.move_to(ELSEWHERE);
     wait_for_map(&rider, ELSEWHERE, true).await;
     ride.start().await;
@@ -44,7 +44,7 @@ pub async fn without_kafka_commands_work_and_events_follow_later(city: Arc<City>
 /// Its connections stay open, so its clients report nothing.
 pub async fn while_kafka_hangs_a_rider_sees_the_end_of_the_ride(city: Arc<City>) {
     let ride = ArrivedTrip::new(&city).await;
-    let mut socket = connect_rider(&city, &ride.rider).await;
+    let mut socket = city.api.open_rider_socket(&ride.rider.token).await;
     city.pause_process("kafka").await;
     ride.start().await;
     ride.complete().await;
@@ -90,9 +90,9 @@ pub async fn without_postgres_only_positions_work(city: Arc<City>) {
     )
     .await;
     tokio::join!(
-        is_refused("a price", || quote_once(&rider, PICKUP)),
-        is_refused("the trip", || ride.get_once()),
-        is_refused("the payment", || ride.get_payment_once()),
+        is_refused(&city, || get_quote(&rider)),
+        is_refused(&city, || ride.get_trip()),
+        is_refused(&city, || ride.get_payment()),
     );
     surge_works(&rider).await;
     ride.driver.move_to(ELSEWHERE);
@@ -110,12 +110,10 @@ pub async fn without_the_database_of_trip_prices_and_positions_work(city: Arc<Ci
     let run_ids = city.service_run_ids().await;
     city.disconnect("trip->postgres").await;
     let quote = rider.quote_token(PICKUP, DROPOFF).await;
-    let key = new_key();
-    let body = json!({"quote_token": quote});
-    let request = || city.api.post_once(&rider.token, "/v1/trips", &key, &body);
+    let order = ride::order(&quote).token(&rider.token).key(new_key());
     tokio::join!(
-        is_refused("the trip", || ride.get_once()),
-        is_refused("a request", request),
+        is_refused(&city, || ride.get_trip()),
+        is_refused(&city, || order.clone()),
     );
     ride.driver.move_to(ELSEWHERE);
     wait_for_map(&rider, ELSEWHERE, true).await;
@@ -133,9 +131,9 @@ pub async fn without_the_database_of_pricing_existing_quotes_are_valid(city: Arc
     let run_ids = city.service_run_ids().await;
     let quote = rider.quote_token(ELSEWHERE, DROPOFF).await;
     city.disconnect("pricing->postgres").await;
-    is_refused("a price", || quote_once(&rider, PICKUP)).await;
+    is_refused(&city, || get_quote(&rider)).await;
     surge_works(&rider).await;
-    let trip = request_trip(&rider, &quote).await;
+    let trip = rider.order(&quote).await;
     driver.wait_for_offer(&trip).await;
     rider.cancel(&trip).await.ok();
     driver.go_offline(&city).await;
@@ -143,8 +141,7 @@ pub async fn without_the_database_of_pricing_existing_quotes_are_valid(city: Arc
 
     city.reconnect("pricing->postgres").await;
     rider.quote_token(PICKUP, DROPOFF).await;
-    ride.complete().await;
-    ride.wait_until_paid(&city).await;
+    ride.end(&city).await;
     assert_eq!(city.service_run_ids().await, run_ids);
 }
 
@@ -155,8 +152,8 @@ pub async fn without_the_database_of_payment_rides_are_paid_later(city: Arc<City
     ride.start().await;
     ride.complete().await;
     tokio::join!(
-        is_refused("the payment", || ride.get_payment_once()),
-        ride.tip_is_refused(),
+        is_refused(&city, || ride.get_payment()),
+        ride.tip_is_refused(&city),
     );
 
     city.reconnect("payment->postgres").await;
@@ -177,8 +174,7 @@ pub async fn without_the_database_of_identity_access_tokens_are_valid(city: Arc<
 
     city.reconnect("identity->postgres").await;
     sign_in::refresh(&city, &session).await.ok();
-    ride.complete().await;
-    ride.wait_until_paid(&city).await;
+    ride.end(&city).await;
     assert_eq!(city.service_run_ids().await, run_ids);
 }
 

@@ -63,8 +63,7 @@ impl Fleet {
                 .find(|driver| driver.was_offered(trip, 0))
         })
         .await;
-        let offer = driver.wait_for_offer(trip).await;
-        driver.accept(trip, &offer).await.ok();
+        driver.take(trip).await;
         driver.arrive(trip, way.from.point).await.ok();
         driver
     }

@@ -48,14 +48,14 @@ pub struct Office {
 }
 
 impl Office {
-    pub fn new(city: CityFile) -> Self {
+    pub fn new(city: CityFile) -> anyhow::Result<Self> {
         let report = Arc::default();
-        Self {
-            patient: Operator::new(&city, 3, &report),
-            hasty: Operator::new(&city, 1, &report),
+        Ok(Self {
+            patient: Operator::new(&city, 3, &report)?,
+            hasty: Operator::new(&city, 1, &report)?,
             city,
             report,
-        }
+        })
     }
 
     /// Works until the future is dropped. A task that a fault prevents is left out.

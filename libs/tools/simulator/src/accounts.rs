@@ -4,12 +4,12 @@
 use std::{collections::HashMap, ops::Range, time::Duration};
 
 use anyhow::{Context as _, ensure};
-use reqwest::Method;
+use hexcab_client::{Patience, Request, new_key};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::api::{UserClient, patience::Patience};
+use crate::user::User;
 
 /// The area codes of riders. In each area of North America, the numbers 555-0100 to 555-0199 are
 /// reserved for fiction, so none of them belongs to a real phone.
@@ -77,24 +77,17 @@ struct Account {
 /// # Errors
 /// When the platform refuses a driver or is unavailable for too long.
 pub async fn import_drivers(
-    operator: &mut UserClient,
+    operator: &mut User,
     drivers: &[(u64, String)],
 ) -> anyhow::Result<HashMap<u64, Uuid>> {
     let mut ids = HashMap::new();
     for batch in drivers.chunks(BATCH) {
         let profiles: Vec<Value> = batch.iter().map(profile).collect();
-        let body = json!({ "drivers": profiles });
+        let request =
+            Request::post("/v1/operator/drivers", json!({ "drivers": profiles })).key(new_key());
         let imported: Imported = operator
-            .call_with_retries(
-                "operator.import",
-                Method::POST,
-                "/v1/operator/drivers",
-                Some(Uuid::new_v4()),
-                Some(&body),
-                Patience::lasting(RETRY_FOR),
-            )
+            .call_with_retries("operator.import", &request, Patience::lasting(RETRY_FOR))
             .await
-            .map_err(|error| anyhow::anyhow!("{error}"))
             .context("cannot import the drivers")?;
         for ((number, _), result) in batch.iter().zip(imported.drivers) {
             let problem = result.problem;

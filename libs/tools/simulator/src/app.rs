@@ -9,6 +9,7 @@ use anyhow::{Context as _, ensure};
 use chrono::TimeDelta;
 use hexcab_chassis::{ClockConfig, PaceSetter};
 use hexcab_cities::City;
+use hexcab_client::{Client, Role};
 use hexcab_market::people::Assumptions;
 use hexcab_types::Timestamp;
 use tokio::{process::Child, task::JoinSet};
@@ -17,7 +18,6 @@ use tokio_util::sync::CancellationToken;
 use self::plan::Plan;
 use crate::{
     accounts,
-    api::{Api, Role},
     config::Flags,
     demand::{self, Request},
     driver::{
@@ -28,14 +28,11 @@ use crate::{
     },
     limits,
     market::Market,
-    pace,
-    pickup::WaitingRiders,
-    progress,
+    pace, progress,
     random::SeededRandom,
     report::Report,
     rider::{self, Bookings},
-    simulation::Simulation,
-    statistics::Statistics,
+    simulation::{CALL_TIMEOUT, Simulation},
     supply::{self, DriverPlan},
 };
 
@@ -104,22 +101,16 @@ impl App {
             wanted_by_step: demand::count_by_step(&requests, &window, flags.demand_steps.len()),
             ..Report::default()
         };
+        let api = Client::new(&flags.gateway, &flags.sign_in, CALL_TIMEOUT)?;
         let simulation = Simulation {
-            city,
-            roads,
-            clock: flags.clock.clock(),
-            api: Arc::new(Api::new(&flags.gateway, &flags.sign_in)?),
             accounts: flags.accounts,
             on_call: flags.on_call,
-            driver_ids: Default::default(),
             random,
-            keys: SeededRandom::new(rand::random()),
             answers: flags.answers(),
             follow: flags.follow,
             riders: flags.riders(),
             patience: flags.patience.map(|patience| patience.0),
-            waiting_riders: WaitingRiders::default(),
-            statistics: Arc::new(Statistics::default()),
+            ..Simulation::new(city, roads, flags.clock.clock(), api)
         };
         let market = flags
             .assumptions
@@ -150,11 +141,11 @@ impl App {
         })
     }
 
-    pub fn requests(&self) -> &[Request] {
+    pub(crate) fn requests(&self) -> &[Request] {
         &self.requests
     }
 
-    pub fn drivers(&self) -> &[DriverPlan] {
+    pub(crate) fn drivers(&self) -> &[DriverPlan] {
         &self.drivers
     }
 
@@ -172,7 +163,7 @@ impl App {
                 .phone(&accounts::driver_areas(plan.number), plan.number);
             (plan.number, phone)
         });
-        let mut operator = self.simulation.client(Role::Operator, 0);
+        let mut operator = self.simulation.user(Role::Operator, 0);
         let ids = accounts::import_drivers(&mut operator, &drivers.collect::<Vec<_>>()).await?;
         if self.simulation.on_call {
             *self.simulation.driver_ids.lock() = ids;
@@ -222,7 +213,7 @@ impl App {
                     controls: Controls::assumed(&assumptions, plan.number),
                     dead_spots: self.dead_spots,
                 };
-                driver::run_under(
+                driver::run(
                     Arc::clone(&self.simulation),
                     circumstances,
                     plan,
@@ -334,8 +325,8 @@ fn window_start(now: Timestamp, from: Timestamp, warm_up: TimeDelta) -> Timestam
 async fn keep_pace(clock: &ClockConfig, simulation: &Simulation) {
     match PaceSetter::new(clock) {
         Some(setter) => {
-            let times = simulation.api.response_times();
-            pace::keep(setter, &simulation.clock, clock.speed(), times).await;
+            let times = &simulation.response_times;
+            pace::keep_pace(setter, &simulation.clock, clock.speed(), times).await;
         }
         None => std::future::pending().await,
     }
@@ -355,7 +346,7 @@ async fn run_riders(
     let mut riders = JoinSet::new();
     for request in requests {
         simulation.clock.sleep_until(request.at + offset).await;
-        riders.spawn(rider::ride_in_market(
+        riders.spawn(rider::ride(
             Arc::clone(simulation),
             market.clone(),
             bookings,

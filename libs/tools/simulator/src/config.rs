@@ -205,14 +205,14 @@ impl Flags {
     ///
     /// # Errors
     /// When the local time does not exist because clocks are set forward.
-    pub fn from_in(&self, zone: Tz) -> Result<Timestamp, String> {
+    pub(crate) fn from_in(&self, zone: Tz) -> Result<Timestamp, String> {
         let at = zone.from_local_datetime(&self.from).earliest();
         at.map(|at| at.to_utc())
             .ok_or_else(|| format!("--from {}: this time does not exist in {zone}, because clocks are set forward; choose another time", self.from))
     }
 
     /// How drivers answer offers.
-    pub const fn answers(&self) -> OfferAnswerRates {
+    pub(crate) const fn answers(&self) -> OfferAnswerRates {
         if self.on_call {
             return OfferAnswerRates {
                 accept: 1.0,
@@ -226,7 +226,7 @@ impl Flags {
     }
 
     /// How riders behave.
-    pub const fn riders(&self) -> RiderRates {
+    pub(crate) const fn riders(&self) -> RiderRates {
         RiderRates {
             cancel: self.cancel_rate,
             follow: self.follow_rate,

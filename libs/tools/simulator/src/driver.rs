@@ -4,16 +4,19 @@
 
 pub mod conduct;
 pub(crate) mod dead_spot;
-pub mod drive;
-mod link;
-pub mod ping;
+mod drive;
+mod ping;
 pub(crate) mod processes;
-pub mod state_machine;
+mod state_machine;
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
 use futures::future::{BoxFuture, FutureExt as _, OptionFuture};
+use hexcab_client::{
+    CallError, DriverSession, Role, new_key,
+    wire::{AppMessage, CurrentWork, Offer, Ping, ServerMessage, Status},
+};
 use hexcab_road::Origin;
 use hexcab_types::{Point, Timestamp};
 use tokio::time::Instant;
@@ -21,11 +24,6 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::{
-    api::{
-        Role, UserClient,
-        error::CallError,
-        wire::{CurrentWork, Offer, ServerMessage},
-    },
     driver::drive::Drive,
     market::Market,
     on_call,
@@ -35,12 +33,12 @@ use crate::{
     simulation::Simulation,
     statistics::DriverEvent,
     supply::DriverPlan,
+    user::User,
 };
 use conduct::Controls;
 use dead_spot::{Backlog, DeadSpots};
-use link::{Link, Position};
 use ping::Pinger;
-use state_machine::{CommandResult, Environment, Phase, StateMachine, Status, Timeouts};
+use state_machine::{CommandResult, Environment, Phase, StateMachine, Timeouts};
 
 /// How long the platform may take to answer a command before it is sent again, in real time.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(4);
@@ -113,7 +111,7 @@ enum SessionEnd {
 
 pub struct Driver {
     simulation: Arc<Simulation>,
-    client: UserClient,
+    user: User,
     state_machine: StateMachine<DriverEnvironment>,
     pinger: Pinger,
     number: u64,
@@ -142,18 +140,8 @@ pub(crate) struct Circumstances {
     pub dead_spots: DeadSpots,
 }
 
-/// Simulates all periods of a driver until the last one ends or `shutdown` is cancelled. `offset`
-/// is added to the times of the plan.
-pub async fn run(
-    simulation: Arc<Simulation>,
-    plan: DriverPlan,
-    offset: TimeDelta,
-    shutdown: CancellationToken,
-) {
-    run_under(simulation, Circumstances::default(), plan, offset, shutdown).await;
-}
-
-/// Like [`run`], for a driver whose conduct the caller changes meanwhile.
+/// Simulates a driver whose conduct the caller changes meanwhile. The future is boxed, so that the
+/// calling crate does not compile it again.
 pub fn run_controlled(
     simulation: Arc<Simulation>,
     controls: Controls,
@@ -164,10 +152,12 @@ pub fn run_controlled(
         controls,
         ..Circumstances::default()
     };
-    run_under(simulation, circumstances, plan, TimeDelta::zero(), shutdown).boxed()
+    run(simulation, circumstances, plan, TimeDelta::zero(), shutdown).boxed()
 }
 
-pub(crate) async fn run_under(
+/// Simulates all periods of a driver until the last one ends or `shutdown` is cancelled. `offset`
+/// is added to the times of the plan.
+pub(crate) async fn run(
     simulation: Arc<Simulation>,
     circumstances: Circumstances,
     plan: DriverPlan,
@@ -183,7 +173,7 @@ pub(crate) async fn run_under(
         dead_spots,
     } = circumstances;
     let number = plan.number;
-    let client = simulation.client(Role::Driver, number);
+    let user = simulation.user(Role::Driver, number);
     let city = |real| TimeDelta::from_std(simulation.clock.to_city(real)).unwrap_or(TimeDelta::MAX);
     let timeouts = Timeouts {
         answer: city(COMMAND_TIMEOUT),
@@ -198,7 +188,7 @@ pub(crate) async fn run_under(
         StateMachine::new(environment, timeouts, first.start, simulation.clock.now());
     let mut driver = Driver {
         simulation,
-        client,
+        user,
         state_machine,
         pinger: Pinger::new(number),
         number,
@@ -266,14 +256,7 @@ impl Driver {
                     }
                     self.simulation.statistics.reconnected();
                 }
-                Err(error) => {
-                    if error == CallError::Unauthorized {
-                        self.client.forget_token();
-                    }
-                    self.simulation
-                        .statistics
-                        .error("driver.connect", error.reason());
-                }
+                Err(error) => self.user.record_error("driver.connect", &error),
             }
             tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -282,9 +265,13 @@ impl Driver {
         }
     }
 
-    async fn connect(&mut self) -> Result<Link, CallError> {
-        let mut link = Link::open(&mut self.client, self.simulation.city.id.as_str()).await?;
-        if self.client.api().uses_grpc() {
+    async fn connect(&mut self) -> Result<DriverSession, CallError> {
+        let token = self.user.token().await?;
+        let api = &self.simulation.api;
+        let mut link = api
+            .open_driver_session(&token, self.simulation.city.id.as_str())
+            .await?;
+        if api.uses_grpc() {
             // The next step of a story relies on this position.
             let now = self.simulation.clock.now();
             self.hold_back(now);
@@ -294,15 +281,15 @@ impl Driver {
         Ok(link)
     }
 
-    fn position(&self, now: Timestamp) -> Position {
+    fn position(&self, now: Timestamp) -> Ping {
         let mut motion = self.state_machine.motion(now);
         if self.controls.conduct().stands_still {
             motion.speed_cm_s = 0;
         }
-        Position {
-            motion,
-            status: self.state_machine.status(),
-            at: now,
+        Ping {
+            heading_deg: Some(motion.heading_deg),
+            speed_cm_s: Some(motion.speed_cm_s),
+            ..Ping::new(motion.at.into(), now, self.state_machine.status())
         }
     }
 
@@ -324,11 +311,11 @@ impl Driver {
         self.state_machine.may_go_offline() && !self.backlog.has_steps()
     }
 
-    async fn session(&mut self, mut socket: Link, until: Option<Timestamp>) -> SessionEnd {
+    async fn session(&mut self, mut socket: DriverSession, until: Option<Timestamp>) -> SessionEnd {
         let shutdown = self.shutdown.clone();
         self.state_machine.connected(self.simulation.clock.now());
         // The gateway closes the connection when its token expires.
-        let renew_at = self.client.renew_at().unwrap_or_else(Instant::now);
+        let renew_at = self.user.renew_at().unwrap_or_else(Instant::now);
         let mut renewal = pin!(tokio::time::sleep_until(renew_at));
         let mut stopped = pin!(shutdown.cancelled());
         let mut next_ping = self.simulation.clock.now();
@@ -340,12 +327,12 @@ impl Driver {
             self.hold_back(now);
             self.draw_dead_spot(now);
             if self.goes_offline(until) || self.takes_break() {
-                let last = Position {
+                let last = Ping {
                     status: Status::Offline,
                     ..self.position(now)
                 };
                 // If this ping is lost, the position expires after a few seconds.
-                let _ = socket.ping(&mut self.pinger, last).await;
+                let _ = socket.send(AppMessage::Ping(last)).await;
                 socket.close().await;
                 return SessionEnd::ShiftOver;
             }
@@ -360,7 +347,7 @@ impl Driver {
                 if std::mem::take(&mut self.is_paused) {
                     position.status = Status::Offline;
                 }
-                if socket.ping(&mut self.pinger, position).await.is_err() {
+                if socket.send(AppMessage::Ping(position)).await.is_err() {
                     return SessionEnd::ConnectionLost;
                 }
                 next_ping = self.pinger.next(now);
@@ -393,11 +380,12 @@ impl Driver {
 
     /// Sends the gateway a new token, and returns when the next one is due. If the gateway refuses
     /// it, the connection ends with the old token, and the driver connects again.
-    async fn renew_token(&mut self, socket: &mut Link) -> Result<Instant, CallError> {
-        let token = self.client.token().await?;
-        socket.renew(token).await?;
+    async fn renew_token(&mut self, socket: &mut DriverSession) -> Result<Instant, CallError> {
+        let token = self.user.token().await?;
+        let request_id = new_key();
+        socket.send(AppMessage::Renew { request_id, token }).await?;
         let soonest = Instant::now() + RENEWAL_RETRY_DELAY;
-        Ok(self.client.renew_at().map_or(soonest, |at| at.max(soonest)))
+        Ok(self.user.renew_at().map_or(soonest, |at| at.max(soonest)))
     }
 
     /// Learns the start code at the pickup. A failed attempt is repeated with the next ping.
@@ -440,14 +428,19 @@ impl Driver {
         }
     }
 
-    async fn send_commands(&mut self, socket: &mut Link, now: Timestamp) -> Result<(), CallError> {
+    async fn send_commands(
+        &mut self,
+        socket: &mut DriverSession,
+        now: Timestamp,
+    ) -> Result<(), CallError> {
         self.return_if_idle(now);
         while let Some((request_id, command)) = self.state_machine.step(now) {
             // A repeated command keeps its first time, so that the whole wait is measured.
             if self.sent.is_none_or(|(last, _)| last != request_id) {
                 self.sent = Some((request_id, Instant::now()));
             }
-            socket.command(request_id, command, None).await?;
+            let message = AppMessage::command(request_id, command.clone(), None);
+            socket.send(message).await?;
         }
         Ok(())
     }
@@ -471,7 +464,7 @@ impl Driver {
             } => {
                 let sent = self.sent.take_if(|(last, _)| *last == request_id);
                 if let Some((_, at)) = sent {
-                    self.client.api().response_times().add(at.elapsed());
+                    self.simulation.response_times.add(at.elapsed());
                 }
                 let outcome = CommandResult {
                     ok,
@@ -502,18 +495,21 @@ impl Driver {
         // An offer can be open for longer, and then its beginning is unknown.
         if let Ok(late) = (now + open - offer.expires_at).to_std() {
             let late = self.simulation.clock.to_real(late);
-            self.client.api().response_times().add(late);
+            self.simulation.response_times.add(late);
         }
     }
 
     /// Starts a request for the current offer and trip. Other messages are handled meanwhile.
     async fn refresh(&mut self) {
-        let token = match self.client.token().await {
+        let token = match self.user.token().await {
             Ok(token) => token,
             Err(error) => return self.on_current_work(Err(error)),
         };
-        let api = Arc::clone(self.client.api());
-        let refreshing = async move { api.current_work(&token).await };
+        let simulation = Arc::clone(&self.simulation);
+        let refreshing = async move {
+            let call = simulation.api.current_work(&token);
+            simulation.response_times.measure(call).await
+        };
         self.refreshing = Some(refreshing.boxed()).into();
     }
 
@@ -524,12 +520,7 @@ impl Driver {
         match answer {
             Ok(current) => self.state_machine.on_current(current, now),
             Err(error) => {
-                if error == CallError::Unauthorized {
-                    self.client.forget_token();
-                }
-                self.simulation
-                    .statistics
-                    .error("driver.current", error.reason());
+                self.user.record_error("driver.current", &error);
                 self.state_machine.refresh_later(now);
             }
         }

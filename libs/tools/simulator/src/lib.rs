@@ -12,7 +12,7 @@
 //! - [`rider`], [`driver`]: one task for each person
 //! - [`pickup`]: what a rider tells the driver at the pickup
 //! - [`on_call`]: drivers who take the rides that people order
-//! - [`api`]: a client of the gateway
+//! - [`user`]: a person's tokens and retries, on top of [`hexcab_client`]
 //! - [`pace`]: slows the city's clock down when the machine cannot follow
 //! - [`statistics`], [`report`], [`progress`]: counts, the JSON report and the progress line
 //! - [`limits`]: the limit of open files
@@ -20,25 +20,37 @@
 //! The simulator does not know the platform's services, topics or tables. It creates no spans, so
 //! that the trace of a ride begins at the gateway.
 
-pub mod accounts;
-pub mod api;
-pub mod app;
+mod accounts;
+mod app;
 pub mod config;
-pub mod demand;
-pub mod driver;
-pub mod limits;
+mod demand;
+mod driver;
+mod limits;
 mod market;
-pub mod on_call;
-pub mod pace;
-pub mod pickup;
+mod on_call;
+mod pace;
+mod pickup;
 pub mod process;
-pub mod progress;
-pub mod random;
-pub mod report;
-pub mod rider;
-pub mod simulation;
-pub mod statistics;
-pub mod supply;
+mod progress;
+mod random;
+mod report;
+mod rider;
+mod simulation;
+mod statistics;
+mod supply;
+mod user;
 
-// Released paths.
-pub use driver::drive;
+pub use accounts::{RIDER_AREAS, phone};
+pub use app::App;
+pub use driver::{
+    conduct::{Conduct, Controls},
+    run_controlled,
+};
+pub use on_call::load_roads;
+pub use pace::keep_pace;
+pub use pickup::PickupDetails;
+pub use random::OfferAnswer;
+pub use report::Report;
+pub use simulation::{CALL_TIMEOUT, Simulation};
+pub use supply::{DriverPlan, OnlinePeriod};
+pub use user::User;

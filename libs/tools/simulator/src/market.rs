@@ -1,14 +1,12 @@
 //! The riders and drivers of `hexcab evaluate`, for a simulation with `--market`.
 
 use chrono::TimeDelta;
+use hexcab_client::wire::{Amount, Quote};
 use hexcab_market::people::{Assumptions, BusyPlaces, Rider};
 use hexcab_types::Point;
 use serde::Deserialize;
 
-use crate::{
-    api::wire::{Amount, Quote},
-    random::{SeededRandom, Stream},
-};
+use crate::random::{SeededRandom, Stream};
 
 /// The reason in the report for a rider whom the price or the wait has deterred.
 pub(crate) const DETERRED: &str = "DETERRED";

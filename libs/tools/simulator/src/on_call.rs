@@ -6,20 +6,20 @@ use std::{path::Path, sync::Arc};
 use anyhow::Context as _;
 use chrono::TimeDelta;
 use hexcab_cities::{Area, City, Profile, map};
+use hexcab_client::{CallError, Login, Request, Role, ride, wire::TripView};
 use hexcab_road::RoadTimes;
 use hexcab_types::{Point, Timestamp};
 use rand::RngExt as _;
-use reqwest::Method;
 use serde::Deserialize;
 use uuid::Uuid;
 
 use crate::{
     accounts::DRIVERS_MAX,
-    api::{Role, error::CallError, sign_in::Login, wire::TripView},
     pickup::PickupDetails,
     random::{SeededRandom, Stream},
     simulation::Simulation,
     supply::{self, DriverPlan, OnlinePeriod},
+    user::User,
 };
 
 /// The number of drivers without `--drivers`.
@@ -31,7 +31,7 @@ pub const BOARDING: TimeDelta = TimeDelta::seconds(15);
 ///
 /// # Errors
 /// When the city's streets cannot be read.
-pub fn roads(
+pub fn load_roads(
     folder_or_id: &str,
     city: &City,
     data: Option<&Path>,
@@ -93,14 +93,15 @@ struct OperatorTrip {
 ///
 /// # Errors
 /// When the trip cannot be read.
-pub async fn ask_rider(simulation: &Simulation, trip: Uuid) -> Result<PickupDetails, CallError> {
+pub async fn ask_rider(
+    simulation: &Arc<Simulation>,
+    trip: Uuid,
+) -> Result<PickupDetails, CallError> {
     let path = format!("/v1/operator/trips/{trip}");
-    let mut operator = simulation.client(Role::Operator, 0);
-    let found: OperatorAnswer = operator.call(Method::GET, &path, None, None).await?;
-    let mut rider = simulation.client_with(Role::Rider, Login::Id(found.trip.rider), 0);
-    let own: TripView = rider
-        .call(Method::GET, &format!("/v1/trips/{trip}"), None, None)
-        .await?;
+    let mut operator = simulation.user(Role::Operator, 0);
+    let found: OperatorAnswer = operator.call(Request::get(path)).await?;
+    let mut rider = User::new(simulation, Role::Rider, Login::Id(found.trip.rider), 0);
+    let own: TripView = rider.call(ride::get_trip(trip)).await?;
     Ok(PickupDetails {
         code: own.start_code.unwrap_or_default(),
         ride_s: None,

@@ -13,6 +13,7 @@ use std::{
 };
 
 use hexcab_chassis::{Clock, ClockConfig, PaceSetter};
+use hexcab_client::CallError;
 use parking_lot::Mutex;
 
 /// How long the platform may take for most of its answers, in city time. Drivers have 15 s to
@@ -74,14 +75,21 @@ impl ResponseTimes {
     }
 
     /// Adds something that took this long, in real time.
-    pub fn add(&self, took: Duration) {
+    pub(crate) fn add(&self, took: Duration) {
         self.0.lock().known.push((Instant::now(), took));
     }
 
-    /// Records that the platform has refused a call because it is busy. A refusal comes at once, so
-    /// by its response time the platform would look fast.
-    pub fn add_refusal(&self) {
-        self.0.lock().last_refusal = Some(Instant::now());
+    pub(crate) async fn measure<T>(
+        self: &Arc<Self>,
+        call: impl Future<Output = Result<T, CallError>>,
+    ) -> Result<T, CallError> {
+        let _open = self.begin();
+        call.await.inspect_err(|error| {
+            // A refusal comes at once, so by its response time a busy platform would look fast.
+            if error.is_overload() {
+                self.0.lock().last_refusal = Some(Instant::now());
+            }
+        })
     }
 
     fn has_recent_refusal(&self) -> bool {
@@ -122,7 +130,7 @@ impl Drop for OpenRequest {
 }
 
 /// Adjusts the speed of the clock until the future is dropped. `wanted` is the highest speed.
-pub async fn keep(mut setter: PaceSetter, clock: &Clock, wanted: f64, times: &ResponseTimes) {
+pub async fn keep_pace(mut setter: PaceSetter, clock: &Clock, wanted: f64, times: &ResponseTimes) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         let speed = clock.speed();

@@ -1,5 +1,4 @@
-//! The process of a simulation: `hexcab simulate` or `hexcab-simulator`. `--help` describes its
-//! flags.
+//! The process of a simulation: `hexcab simulate`. `--help` describes its flags.
 
 use std::io::{self, Write as _};
 

@@ -72,7 +72,7 @@ pub struct OfferAnswerRates {
 }
 
 /// How many riders behave in each way.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct RiderRates {
     /// Share of riders who cancel while they wait, from 0 to 1.
     pub cancel: f64,

@@ -2,32 +2,28 @@
 //! end, and sometimes cancels it. A rider gets at most one trip, because a request is repeated with
 //! the same idempotency key.
 
-pub mod tracker;
+mod tracker;
 
 use std::{sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
 use futures::future::{FutureExt as _, OptionFuture};
+use hexcab_client::{
+    CallError, Patience, Role, Socket, ride,
+    wire::{Quote, ServerMessage, State, TripView},
+};
 use hexcab_types::Timestamp;
 use rand::RngExt as _;
-use reqwest::Method;
 use serde_json::json;
 use tokio::time::Instant;
-use uuid::Uuid;
 
 use crate::{
-    api::{
-        Role, UserClient,
-        error::CallError,
-        patience::Patience,
-        socket::Socket,
-        wire::{Place, Quote, ServerMessage, State, TripView},
-    },
     demand::Request,
     market::{DETERRED, Market, NearbyCars, PricedQuote},
     pickup::PickupDetails,
     random::{RiderBehavior, Stream},
     simulation::Simulation,
+    user::User,
 };
 use tracker::TripTracker;
 
@@ -66,24 +62,20 @@ struct Rider {
     simulation: Arc<Simulation>,
     market: Option<Arc<Market>>,
     patience: Option<TimeDelta>,
-    client: UserClient,
+    user: User,
     request: Request,
     behavior: RiderBehavior,
     keys: u64,
 }
 
-pub async fn ride(simulation: Arc<Simulation>, request: Request) {
-    ride_in_market(simulation, None, Bookings::default(), request).await;
-}
-
-pub(crate) async fn ride_in_market(
+pub(crate) async fn ride(
     simulation: Arc<Simulation>,
     market: Option<Arc<Market>>,
     bookings: Bookings,
     request: Request,
 ) {
     let number = request.number;
-    let client = simulation.client(Role::Rider, number);
+    let user = simulation.user(Role::Rider, number);
     let behavior = simulation.random.rider_behavior(number, simulation.riders);
     let books = simulation
         .random
@@ -96,7 +88,7 @@ pub(crate) async fn ride_in_market(
             .or_else(|| market.as_ref()?.patience(number)),
         simulation,
         market,
-        client,
+        user,
         request,
         behavior,
         keys: 0,
@@ -116,19 +108,20 @@ pub(crate) async fn ride_in_market(
 }
 
 impl Rider {
-    fn key(&mut self) -> Uuid {
+    fn key(&mut self) -> String {
         self.keys += 1;
         self.simulation
             .key(Stream::RiderId, self.request.number, self.keys)
+            .to_string()
     }
 
     async fn request_trip(&mut self) -> Result<(Quote, TripView), CallError> {
-        let trip_request = json!({
-            "city": self.simulation.city.id,
-            "pickup": Place::from(self.request.pickup),
-            "dropoff": Place::from(self.request.dropoff),
-            "pickup_at": self.booked_for,
-        });
+        let quote_request = ride::quote(
+            self.simulation.city.id.as_str(),
+            self.request.pickup.into(),
+            self.request.dropoff.into(),
+        )
+        .field("pickup_at", self.booked_for);
         let patience = ORDER_PATIENCE
             .div_f64(self.simulation.clock.speed().max(1.0))
             .clamp(ORDER_PATIENCE_MIN, RETRY_FOR);
@@ -136,36 +129,27 @@ impl Rider {
         let mut quotes = 1;
         loop {
             let priced: PricedQuote = self
-                .client
-                .call_with_retries(
-                    "rider.quote",
-                    Method::POST,
-                    "/v1/quotes",
-                    None,
-                    Some(&trip_request),
-                    Patience::until(gives_up_at),
-                )
+                .user
+                .call_with_retries("rider.quote", &quote_request, Patience::until(gives_up_at))
                 .await?;
             if !self.orders(&priced, gives_up_at).await? {
                 return Err(CallError::Refused(DETERRED.to_owned()));
             }
             let quote = priced.quote;
-            // A new key for each quote, because the body of the request differs.
-            let key = self.key();
             let method = if self.behavior.pays_cash {
                 "cash"
             } else {
                 "card"
             };
-            let body = json!({ "quote_token": quote.token, "payment_method": method });
+            // A new key for each quote, because the body of the request differs.
+            let order = ride::order(&quote.token)
+                .field("payment_method", method)
+                .key(self.key());
             match self
-                .client
+                .user
                 .call_with_retries(
                     "rider.request",
-                    Method::POST,
-                    "/v1/trips",
-                    Some(key),
-                    Some(&body),
+                    &order,
                     Patience::lasting(RETRY_FOR).while_refused_until(gives_up_at),
                 )
                 .await
@@ -190,23 +174,10 @@ impl Rider {
         let (Some(market), None) = (&self.market, self.booked_for) else {
             return Ok(true);
         };
-        let pickup = self.request.pickup;
-        let path = format!(
-            "/v1/nearby?city={}&lat={}&lon={}",
-            self.simulation.city.id,
-            pickup.lat(),
-            pickup.lon()
-        );
+        let nearby = ride::nearby(self.simulation.city.id.as_str(), self.request.pickup.into());
         let cars: NearbyCars = self
-            .client
-            .call_with_retries(
-                "rider.nearby",
-                Method::GET,
-                &path,
-                None,
-                None,
-                Patience::until(gives_up_at),
-            )
+            .user
+            .call_with_retries("rider.nearby", &nearby, Patience::until(gives_up_at))
             .await?;
         Ok(market.orders(self.request.number, quote, &cars))
     }
@@ -264,7 +235,7 @@ impl Rider {
                             failures = 0;
                         }
                         Err(error) => {
-                            self.simulation.statistics.error("rider.connect", error.reason());
+                            self.user.record_error("rider.connect", &error);
                             connect_at = Some(self.reconnect_at(&mut failures));
                         }
                     }
@@ -280,7 +251,7 @@ impl Rider {
                 }
             }
         }
-        if let Some(socket) = socket {
+        if let Some(mut socket) = socket {
             socket.close().await;
         }
         self.tip(&tracker).await;
@@ -295,18 +266,13 @@ impl Rider {
             "amount_minor": (cost.amount_minor / TIP_DIVISOR).max(1),
             "currency": cost.currency,
         });
-        let path = format!("/v1/trips/{}/tip", tracker.trip());
-        let body = json!({ "amount": amount });
-        let key = self.key();
+        let tip = ride::command(tracker.trip(), "tip", json!({ "amount": amount })).key(self.key());
         for _ in 0..TIP_ATTEMPTS_MAX {
             let given = self
-                .client
+                .user
                 .call_with_retries::<serde_json::Value>(
                     "rider.tip",
-                    Method::POST,
-                    &path,
-                    Some(key),
-                    Some(&body),
+                    &tip,
                     Patience::lasting(RETRY_FOR),
                 )
                 .await;
@@ -321,15 +287,8 @@ impl Rider {
     }
 
     async fn connect(&mut self) -> Result<Socket, CallError> {
-        let token = self.client.token().await?;
-        let connected = self.client.api().connect(&token, "/v1/rider/ws").await;
-        if connected
-            .as_ref()
-            .is_err_and(|error| *error == CallError::Unauthorized)
-        {
-            self.client.forget_token();
-        }
-        connected
+        let token = self.user.token().await?;
+        self.simulation.api.open_rider_socket(&token).await
     }
 
     fn reconnect_at(&self, failures: &mut u32) -> Instant {
@@ -402,36 +361,19 @@ impl Rider {
     }
 
     async fn poll(&mut self, tracker: &mut TripTracker) {
-        let path = format!("/v1/trips/{}", tracker.trip());
-        match self
-            .client
-            .call::<TripView>(Method::GET, &path, None, None)
-            .await
-        {
+        match self.user.call(ride::get_trip(tracker.trip())).await {
             Ok(view) => self.on_trip(tracker, &view),
-            Err(error) => self
-                .simulation
-                .statistics
-                .error("rider.look", error.reason()),
+            Err(error) => self.user.record_error("rider.look", &error),
         }
     }
 
     async fn cancel(&mut self, tracker: &mut TripTracker, reason: &'static str) {
-        let path = format!("/v1/trips/{}/cancel", tracker.trip());
-        let key = self.key();
-        let body = json!({ "reason": reason });
+        let cancel = ride::cancel(tracker.trip(), reason).key(self.key());
         // If the platform refuses because the ride has started, later messages of the trip tell how
         // it continues.
         if let Ok(view) = self
-            .client
-            .call_with_retries(
-                "rider.cancel",
-                Method::POST,
-                &path,
-                Some(key),
-                Some(&body),
-                Patience::lasting(RETRY_FOR),
-            )
+            .user
+            .call_with_retries("rider.cancel", &cancel, Patience::lasting(RETRY_FOR))
             .await
         {
             self.on_trip(tracker, &view);

@@ -14,9 +14,9 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use hexcab_chassis::{Clock, ClockConfig};
 use hexcab_cities::{Area, City};
+use hexcab_client::{Request, ride, wire::LatLon};
 use hexcab_stack::{Options, Stack, folder::CityFile, stop::Stop, terminal};
 use hexcab_types::CityId;
-use serde_json::{Value, json};
 
 use crate::cli::RideArguments;
 
@@ -30,37 +30,43 @@ struct RideTarget {
     clock: Clock,
 }
 
-/// Latitude and longitude of the places of the ride.
 #[derive(Clone, Copy)]
 pub struct Places {
-    pickup: (f64, f64),
-    dropoff: (f64, f64),
+    pickup: LatLon,
+    dropoff: LatLon,
     /// The driver's first position, a few streets away from the pickup.
-    start: (f64, f64),
+    start: LatLon,
 }
 
 impl Places {
     /// From the Ferry Building to Golden Gate Park.
     const SAN_FRANCISCO: Self = Self {
-        pickup: (37.7955, -122.3937),
-        dropoff: (37.7694, -122.4862),
-        start: (37.7936, -122.3965),
+        pickup: LatLon {
+            lat: 37.7955,
+            lon: -122.3937,
+        },
+        dropoff: LatLon {
+            lat: 37.7694,
+            lon: -122.4862,
+        },
+        start: LatLon {
+            lat: 37.7936,
+            lon: -122.3965,
+        },
     };
 
     /// In other cities the ride goes from the middle of the area a quarter of the way to its
     /// north-east corner.
     pub fn inside(area: &Area) -> Self {
-        let is_inside = |(lat, lon): (f64, f64)| {
+        let is_inside = |LatLon { lat, lon }| {
             (area.south..=area.north).contains(&lat) && (area.west..=area.east).contains(&lon)
         };
         if is_inside(Self::SAN_FRANCISCO.pickup) && is_inside(Self::SAN_FRANCISCO.dropoff) {
             return Self::SAN_FRANCISCO;
         }
-        let at = |part: f64| {
-            (
-                area.south + (area.north - area.south) * part,
-                area.west + (area.east - area.west) * part,
-            )
+        let at = |part: f64| LatLon {
+            lat: area.south + (area.north - area.south) * part,
+            lon: area.west + (area.east - area.west) * part,
         };
         Self {
             pickup: at(0.5),
@@ -69,9 +75,8 @@ impl Places {
         }
     }
 
-    pub fn quote_request(self, city: &CityId) -> Value {
-        let point = |(lat, lon): (f64, f64)| json!({"lat": lat, "lon": lon});
-        json!({"city": city, "pickup": point(self.pickup), "dropoff": point(self.dropoff)})
+    pub fn quote_request(self, city: &CityId) -> Request {
+        ride::quote(city.as_str(), self.pickup, self.dropoff)
     }
 }
 
@@ -82,11 +87,9 @@ impl Places {
 pub async fn run(arguments: RideArguments, stop: Stop) -> anyhow::Result<ExitCode> {
     if let (Some(gateway), Some(sign_in)) = (&arguments.gateway, &arguments.sign_in) {
         warn_unused_collector(&arguments);
-        let gateway = gateway.clone();
-        let sign_in = sign_in.clone();
         let target = RideTarget {
-            gateway,
-            sign_in,
+            gateway: gateway.clone(),
+            sign_in: sign_in.clone(),
             control: None,
             city: CityId::new("sf")?,
             places: Places::SAN_FRANCISCO,
@@ -163,6 +166,8 @@ async fn ride_in_new_city(arguments: &RideArguments, stop: &Stop) -> anyhow::Res
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
@@ -170,7 +175,7 @@ mod tests {
         let san_francisco = City::built_in("sf").unwrap();
         let request = Places::inside(&san_francisco.area).quote_request(&san_francisco.id);
         let ferry_building = json!({"lat": 37.7955, "lon": -122.3937});
-        assert_eq!(request["pickup"], ferry_building);
+        assert_eq!(request.json.unwrap()["pickup"], ferry_building);
 
         let area = Area {
             south: 52.0,
@@ -181,7 +186,7 @@ mod tests {
         let request = Places::inside(&area).quote_request(&CityId::new("berlin").unwrap());
         let expected = json!({"city": "berlin", "pickup": {"lat": 52.5, "lon": 13.5},
             "dropoff": {"lat": 52.625, "lon": 13.625}});
-        assert_eq!(request, expected);
+        assert_eq!(request.json, Some(expected));
     }
 
     #[test]

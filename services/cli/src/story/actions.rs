@@ -2,6 +2,7 @@
 
 use anyhow::{Context as _, ensure};
 use chrono::TimeDelta;
+use hexcab_client::{Role, new_key, wire::LatLon};
 use hexcab_proto::{
     convert::{money, name, point, to_timestamp},
     gateway::v1::{
@@ -11,14 +12,9 @@ use hexcab_proto::{
     },
     trip::v1::{CancelReason, PaymentMethod, State},
 };
-use hexcab_simulator::{
-    accounts::{self, RIDER_AREAS},
-    api::{Role, wire::Place},
-    pickup::PickupDetails,
-};
+use hexcab_simulator::{PickupDetails, RIDER_AREAS};
 use hexcab_types::{Money, Point, RiderId};
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use super::{
     app::{Refusal, rpc},
@@ -28,10 +24,6 @@ use super::{
 
 /// The reason that the office gives.
 const NOTE: &str = "hexcab scenario";
-
-fn new_key() -> String {
-    Uuid::new_v4().to_string()
-}
 
 impl Rider {
     /// Returns the price of a new order.
@@ -85,7 +77,7 @@ impl Rider {
                     .app
                     .post(
                         &format!("{path}/quote"),
-                        json!({"dropoff": Place::from(stage.point(to))}),
+                        json!({"dropoff": LatLon::from(stage.point(to))}),
                     )
                     .await?;
                 self.app
@@ -117,7 +109,7 @@ impl Rider {
                     .ask_office(
                         stage,
                         "edit/quote",
-                        json!({"pickup": Place::from(stage.point(to))}),
+                        json!({"pickup": LatLon::from(stage.point(to))}),
                     )
                     .await?;
                 self.refresh().await?;
@@ -230,7 +222,9 @@ impl Rider {
     ) -> anyhow::Result<Money> {
         let phone = self
             .phone
-            .get_or_insert_with(|| accounts::phone(&RIDER_AREAS, self.id.as_u64_pair().1, 0))
+            .get_or_insert_with(|| {
+                hexcab_simulator::phone(&RIDER_AREAS, self.id.as_u64_pair().1, 0)
+            })
             .clone();
         let request = pb::CreateCallerQuoteRequest {
             phone: phone.clone(),

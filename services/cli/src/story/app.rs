@@ -1,17 +1,11 @@
-//! The simulator's client, as several steps of a story can share it.
+//! A user of the simulator, whom several steps of a story can share.
 
 use std::{cell::Cell, fmt, rc::Rc, time::Duration};
 
-use hexcab_simulator::api::{
-    UserClient,
-    error::CallError,
-    grpc::{Attempt, Connection},
-    patience::Patience,
-};
-use reqwest::Method;
+use hexcab_client::{Attempt, CallError, Connection, Patience, Request, new_key};
+use hexcab_simulator::User;
 use serde_json::Value;
 use tokio::sync::Mutex;
-use uuid::Uuid;
 
 /// Calls a public RPC, and waits for its response.
 macro_rules! rpc {
@@ -30,7 +24,7 @@ pub(super) use rpc;
 const SAMPLES_PER_CALL: usize = 8;
 
 pub struct App {
-    client: Mutex<UserClient>,
+    user: Mutex<User>,
     /// For how long temporary errors are retried. All apps of a story share it.
     patience: Rc<Cell<Duration>>,
 }
@@ -47,15 +41,15 @@ impl fmt::Display for Refusal {
 impl std::error::Error for Refusal {}
 
 impl App {
-    pub fn new(client: UserClient, patience: Rc<Cell<Duration>>) -> Self {
+    pub fn new(user: User, patience: Rc<Cell<Duration>>) -> Self {
         Self {
-            client: Mutex::new(client),
+            user: Mutex::new(user),
             patience,
         }
     }
 
     pub async fn token(&self) -> Result<String, Refusal> {
-        self.client.lock().await.token().await.map_err(Refusal)
+        self.user.lock().await.token().await.map_err(Refusal)
     }
 
     pub async fn rpc<T>(
@@ -63,39 +57,27 @@ impl App {
         call: &(dyn Fn(Connection) -> Attempt<T> + Sync),
     ) -> Result<T, Refusal> {
         let patience = Patience::lasting(self.patience.get());
-        let mut client = self.client.lock().await;
-        let _measured = [(); SAMPLES_PER_CALL].map(|()| client.api().response_times().begin());
-        client.rpc(patience, call).await.map_err(Refusal)
+        let mut user = self.user.lock().await;
+        let _measured = [(); SAMPLES_PER_CALL].map(|()| user.simulation().response_times.begin());
+        user.rpc(patience, call).await.map_err(Refusal)
     }
 
     /// For what gRPC does not have.
     pub async fn get(&self, path: &str) -> Result<Value, Refusal> {
-        self.call(Method::GET, path, None).await
+        self.call(Request::get(format!("/v1/{path}"))).await
     }
 
     pub async fn post(&self, path: &str, body: Value) -> Result<Value, Refusal> {
-        self.call(Method::POST, path, Some(&body)).await
+        self.call(Request::post(format!("/v1/{path}"), body).key(new_key()))
+            .await
     }
 
-    async fn call(
-        &self,
-        method: Method,
-        path: &str,
-        body: Option<&Value>,
-    ) -> Result<Value, Refusal> {
+    async fn call(&self, request: Request) -> Result<Value, Refusal> {
         let patience = Patience::lasting(self.patience.get());
-        let key = body.map(|_| Uuid::new_v4());
-        let mut client = self.client.lock().await;
-        Box::pin(client.call_with_retries(
-            "story",
-            method,
-            &format!("/v1/{path}"),
-            key,
-            body,
-            patience,
-        ))
-        .await
-        .map_err(Refusal)
+        let mut user = self.user.lock().await;
+        Box::pin(user.call_with_retries("story", &request, patience))
+            .await
+            .map_err(Refusal)
     }
 }
 

@@ -11,13 +11,12 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
-use chrono::TimeDelta;
 use hexcab_client::{Login, Role};
 use hexcab_proto::gateway::v1::{
     CreateTripRequest, ListTripsRequest, Trip, WatchTripRequest,
     rider_app_service_client::RiderAppServiceClient,
 };
-use hexcab_simulator::{Controls, DriverPlan, OnlinePeriod, Simulation, User, run_driver};
+use hexcab_simulator::{Controls, DriverPlan, OnlinePeriod, Simulation, User, run_controlled};
 use hexcab_types::{DriverId, Money, Point, Timestamp};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -136,13 +135,12 @@ impl Cast {
             start,
         }];
         let controls = Controls::default();
-        self.tasks.spawn(Box::pin(run_driver(
+        self.tasks.spawn(run_controlled(
             simulation,
-            controls.clone().into(),
+            controls.clone(),
             DriverPlan { number, periods },
-            TimeDelta::zero(),
             self.shutdown.child_token(),
-        )));
+        ));
         controls
     }
 

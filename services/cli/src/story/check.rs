@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use anyhow::{Context as _, bail, ensure};
+use hexcab_client::Role;
 use hexcab_proto::{
     convert::point,
     gateway::v1::{SearchPlacesRequest, city_service_client::CityServiceClient},
 };
-use hexcab_simulator::api::Role;
 use hexcab_types::Point;
 
 use super::{

@@ -1,7 +1,8 @@
 //! Every sentence that a story can contain. A word in capitals is a blank, and `a/b` allows both
 //! words. The first phrase that fits counts.
 
-use hexcab_simulator::{api::Role, random::OfferAnswer};
+use hexcab_client::Role;
+use hexcab_simulator::OfferAnswer;
 
 use super::{
     sentence::{Blanks, Phrase},

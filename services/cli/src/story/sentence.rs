@@ -3,8 +3,8 @@
 use std::{cell::RefCell, collections::HashMap};
 
 use chrono::TimeDelta;
+use hexcab_client::Role;
 use hexcab_proto::convert::EnumText;
-use hexcab_simulator::api::Role;
 
 use super::{
     phrases::{FACTS, STEPS},

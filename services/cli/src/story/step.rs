@@ -1,12 +1,13 @@
 //! What a sentence of a story means. A name stands for one person, or for each of a crowd.
 
 use chrono::TimeDelta;
+use hexcab_client::Role;
 use hexcab_proto::{
     notification::v1::{AlertKind, BrokenPromiseKind},
     payment::v1::IntentState,
     trip::v1::{CancelReason, State},
 };
-use hexcab_simulator::{api::Role, driver::conduct::Conduct};
+use hexcab_simulator::Conduct;
 
 #[derive(Debug, Clone)]
 pub enum Step {

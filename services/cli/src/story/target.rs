@@ -4,21 +4,12 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use hexcab_chassis::{ClockConfig, PaceSetter};
+use hexcab_client::{Client, Login, Role};
 use hexcab_pg::embedded::Durability;
 use hexcab_road::RoadTimes;
-use hexcab_simulator::{
-    api::Api,
-    on_call,
-    random::{OfferAnswerRates, RiderRates, SeededRandom},
-    simulation::Simulation,
-};
+use hexcab_simulator::{CALL_TIMEOUT, Simulation, load_roads};
 use hexcab_stack::{
-    Options, SandboxRules, Stack,
-    folder::CityFile,
-    is_test_city,
-    processes::Processes,
-    sign_in::{Role, SignIn, request_token},
-    stop::Stop,
+    Options, SandboxRules, Stack, folder::CityFile, is_test_city, processes::Processes, stop::Stop,
     terminal,
 };
 use tempfile::TempDir;
@@ -59,26 +50,15 @@ impl Target {
             return Ok(None);
         };
         ensure_trial(&file)?;
-        request_token(
-            &file.sign_in,
-            SignIn {
-                role: Role::Rider,
-                id: None,
-            },
-        )
-        .await
-        .context("a story needs a running trial; a fleet's cluster has no sign-in endpoint")?;
+        Client::new(&file.gateway, &file.sign_in, CALL_TIMEOUT)?
+            .sign_in(Role::Rider, &Login::Id(Uuid::now_v7()))
+            .await
+            .context("a story needs a running trial; a fleet's cluster has no sign-in endpoint")?;
         SandboxRules::new(&file)?
             .list()
             .await
             .context("a story needs a running trial, with its sandbox processor")?;
         let town = Town::read(&file.city, dir.as_deref())?;
-        let data = file
-            .options
-            .iter()
-            .skip_while(|word| *word != "--data")
-            .nth(1)
-            .map(PathBuf::from);
         let launcher =
             (!file.control.is_empty()).then(|| Processes::Launcher(file.control.clone()));
         Ok(Some(Self {
@@ -87,7 +67,7 @@ impl Target {
                 .clone()
                 .map(Processes::Compose)
                 .or(launcher),
-            roads: on_call::roads(&file.city, &town.city()?, data.as_deref())?,
+            roads: load_roads(&file.city, &town.city()?, file.data_dir.as_deref())?,
             clock: file.clock.parse()?,
             file,
             town,
@@ -117,7 +97,7 @@ impl Target {
         let city = town
             .install(dir.path())
             .context("cannot prepare the town")?;
-        let roads = on_call::roads(&city, &rules, None)?;
+        let roads = load_roads(&city, &rules, None)?;
         let speed = arguments.speed.unwrap_or(if arguments.watch {
             WATCHED_SPEED
         } else {
@@ -225,37 +205,16 @@ impl Target {
         Ok(())
     }
 
-    /// Its drivers accept every offer, and follow no suggestion.
     pub(super) fn simulation(&self) -> anyhow::Result<Simulation> {
-        let api =
-            Api::new(&self.file.gateway, &self.file.sign_in)?.with_grpc(&self.file.gateway_grpc)?;
-        Ok(Simulation {
-            city: self.town.city()?,
-            roads: Arc::clone(&self.roads),
-            clock: self.clock.clock(),
-            api: Arc::new(api),
-            accounts: false,
-            on_call: false,
-            driver_ids: Default::default(),
-            random: SeededRandom::new(1),
-            keys: SeededRandom::new(Uuid::new_v4().as_u64_pair().1),
-            answers: OfferAnswerRates {
-                accept: 1.0,
-                decline: 0.0,
-            },
-            follow: 0.0,
-            riders: RiderRates {
-                cancel: 0.0,
-                follow: 0.0,
-                cash: 0.0,
-                late: 0.0,
-                no_show: 0.0,
-                tip: 0.0,
-            },
-            patience: None,
-            waiting_riders: Default::default(),
-            statistics: Arc::default(),
-        })
+        let file = &self.file;
+        let api = Client::new(&file.gateway, &file.sign_in, CALL_TIMEOUT)?
+            .with_grpc(&file.gateway_grpc)?;
+        Ok(Simulation::new(
+            self.town.city()?,
+            Arc::clone(&self.roads),
+            self.clock.clock(),
+            api,
+        ))
     }
 }
 

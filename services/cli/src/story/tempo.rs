@@ -4,7 +4,7 @@
 use std::{convert::Infallible, time::Duration};
 
 use hexcab_chassis::{ClockConfig, PaceSetter};
-use hexcab_simulator::{pace, simulation::Simulation};
+use hexcab_simulator::{Simulation, keep_pace};
 use tokio::{
     sync::watch,
     time::{Instant, sleep},
@@ -37,13 +37,7 @@ impl Tempo {
                     sleep(POLL_INTERVAL).await;
                 }
                 sleep(CHANGE_TAKES).await;
-                pace::keep(
-                    setter,
-                    &simulation.clock,
-                    speed,
-                    simulation.api.response_times(),
-                )
-                .await;
+                keep_pace(setter, &simulation.clock, speed, &simulation.response_times).await;
             };
             tokio::select! {
                 () = keep => {}

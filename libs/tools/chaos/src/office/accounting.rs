@@ -1,9 +1,8 @@
 //! The tasks of accountants: refunds, corrections, disputes, invoices and bank files.
 
 use futures::future::join;
-use hexcab_stack::sign_in::Role;
+use hexcab_client::{Request, Role, ride};
 use hexcab_types::Money;
-use reqwest::Method;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -83,13 +82,11 @@ impl Office {
     async fn decide_dispute(&self) -> Option<Value> {
         let ride = self.find("payment", PAID_RIDE).await?;
         let rider = ride["rider"].as_str()?.parse().ok()?;
-        let complaint = self
-            .patient
-            .request(
-                Method::POST,
-                &format!("trips/{}/objection", ride["id"].as_str()?),
-            )
-            .json(&json!({ "text": "The driver took a detour." }));
+        let complaint = ride::command(
+            ride["id"].as_str()?,
+            "objection",
+            json!({ "text": "The driver took a detour." }),
+        );
         let dispute = self
             .patient
             .send_as(Role::Rider, rider, "dispute", complaint)
@@ -121,7 +118,7 @@ impl Office {
 
     /// Both import the same payment. Then one imports its return while the other enters it by hand.
     async fn import_payment_and_return(&self) -> Option<Value> {
-        let list = self.patient.request(Method::GET, "operator/invoices");
+        let list = Request::get("/v1/operator/invoices");
         let listed = self.patient.send("list invoices", list).await?;
         let invoice = listed["invoices"]
             .as_array()?
@@ -130,16 +127,11 @@ impl Office {
         let transfer = Uuid::now_v7();
         let paid = statement(invoice, transfer, Booking::Payment)?;
         self.both(async |operator| {
-            let import = operator
-                .request(Method::POST, "operator/bank-statements")
-                .body(paid.clone());
+            let import = import_request(paid.clone());
             operator.send("import a bank file", import).await
         })
         .await?;
-        let import = self
-            .hasty
-            .request(Method::POST, "operator/bank-statements")
-            .body(statement(invoice, transfer, Booking::Return)?);
+        let import = import_request(statement(invoice, transfer, Booking::Return)?);
         let by_hand = json!({ "amount": amount(-invoice["total"]["amount_minor"].as_i64()?, &invoice["total"]["currency"]), "note": "returned" });
         let (imported, entered) = join(
             self.hasty.send("import a bank file", import),
@@ -162,6 +154,10 @@ enum Booking {
 
 fn amount(minor: i64, currency: &Value) -> Value {
     json!({ "amount_minor": minor, "currency": currency })
+}
+
+fn import_request(statement: String) -> Request {
+    Request::post_text("/v1/operator/bank-statements", "application/xml", statement)
 }
 
 /// A camt.053 file with one entry for the invoice's total.

@@ -1,6 +1,6 @@
 //! The tasks of dispatchers. Callers ride between the places of simulated riders, so any city works.
 
-use reqwest::Method;
+use hexcab_client::Request;
 use serde_json::{Value, json};
 
 use super::{Office, Operator, path, repeat};
@@ -172,10 +172,7 @@ impl Office {
 
     async fn hand_over(&self, ride: &Value) -> Option<Value> {
         let fleet = json!({ "id": PARTNER, "name": "Partner", "accepts_rides": true, "max_commission_bp": 1_000 });
-        let save = self
-            .patient
-            .request(Method::PUT, "operator/fleets")
-            .json(&fleet);
+        let save = Request::put("/v1/operator/fleets", &fleet);
         self.patient.send("fleet", save).await?;
         let trip = order(
             &self.patient,

@@ -1,8 +1,7 @@
 //! Steps that no simulated driver takes: reporting unpaid cash, and starting a ride that the office
 //! has just taken away. They are sent for the drivers of callers.
 
-use hexcab_stack::sign_in::Role;
-use reqwest::Method;
+use hexcab_client::{Role, ride};
 use serde_json::{Value, json};
 
 use super::{Office, Operator, path, repeat};
@@ -57,7 +56,6 @@ async fn step(
     body: &Value,
 ) -> Option<Value> {
     let driver = trip["driver"].as_str()?.parse().ok()?;
-    let path = format!("trips/{}/{action}", trip["id"].as_str()?);
-    let request = sender.request(Method::POST, &path).json(body);
+    let request = ride::command(trip["id"].as_str()?, action, body.clone());
     sender.send_as(Role::Driver, driver, task, request).await
 }

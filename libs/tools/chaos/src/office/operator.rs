@@ -2,12 +2,10 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_stack::{
-    folder::CityFile,
-    sign_in::{Role, SignIn, request_token},
-};
+use hexcab_client::{Client, Login, Request, Role, new_key};
+use hexcab_stack::folder::CityFile;
 use parking_lot::Mutex;
-use reqwest::{Client, Method, RequestBuilder, StatusCode};
+use reqwest::StatusCode;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -19,8 +17,6 @@ const MALFORMED: [&str; 2] = ["FIELD_INVALID", "ROUTE_NOT_FOUND"];
 
 pub struct Operator {
     pub id: Uuid,
-    gateway: String,
-    sign_in: String,
     client: Client,
     /// How often a request is sent with the same key.
     attempts: u32,
@@ -28,29 +24,26 @@ pub struct Operator {
 }
 
 impl Operator {
-    pub fn new(city: &CityFile, attempts: u32, report: &Arc<Mutex<OfficeReport>>) -> Self {
-        Self {
+    pub fn new(
+        city: &CityFile,
+        attempts: u32,
+        report: &Arc<Mutex<OfficeReport>>,
+    ) -> anyhow::Result<Self> {
+        Ok(Self {
             id: Uuid::now_v7(),
-            gateway: city.gateway.clone(),
-            sign_in: city.sign_in.clone(),
-            client: Client::new(),
+            client: Client::new(&city.gateway, &city.sign_in, REQUEST_TIMEOUT)?,
             attempts,
             report: report.clone(),
-        }
-    }
-
-    pub fn request(&self, method: Method, path: &str) -> RequestBuilder {
-        self.client
-            .request(method, format!("{}/v1/{path}", self.gateway))
+        })
     }
 
     pub async fn post(&self, task: &str, path: &str, body: Value) -> Option<Value> {
-        self.send(task, self.request(Method::POST, path).json(&body))
+        self.send(task, Request::post(format!("/v1/{path}"), body))
             .await
     }
 
     /// Returns the body of a successful response.
-    pub async fn send(&self, task: &str, request: RequestBuilder) -> Option<Value> {
+    pub async fn send(&self, task: &str, request: Request) -> Option<Value> {
         self.send_as(Role::Operator, self.id, task, request).await
     }
 
@@ -59,21 +52,19 @@ impl Operator {
         role: Role,
         id: Uuid,
         task: &str,
-        request: RequestBuilder,
+        request: Request,
     ) -> Option<Value> {
         // A token expires within seconds on the city's fast clock.
-        let signed_in = request_token(&self.sign_in, SignIn { role, id: Some(id) })
-            .await
-            .ok()?;
-        let request = request
-            .bearer_auth(signed_in.token)
-            .header("Idempotency-Key", Uuid::now_v7().to_string())
-            .timeout(REQUEST_TIMEOUT);
+        let tokens = self.client.sign_in(role, &Login::Id(id)).await.ok()?;
+        let request = request.token(tokens.access_token).key(new_key());
         for _ in 0..self.attempts {
-            match request.try_clone()?.send().await {
-                Ok(response) if is_final(response.status()) => {
-                    let status = response.status();
-                    return self.count(task, status, response.json().await.ok()?);
+            match self.client.send(&request).await {
+                Ok(response) if is_final(response.status) => {
+                    return self.count(
+                        task,
+                        response.status,
+                        serde_json::from_slice(&response.body).ok()?,
+                    );
                 }
                 Ok(_) | Err(_) => tokio::time::sleep(PAUSE).await,
             }

@@ -94,7 +94,7 @@ impl Plan {
         from: Timestamp,
         random: SeededRandom,
     ) -> anyhow::Result<Self> {
-        let roads = on_call::roads(&flags.city, city, flags.data.as_deref())?;
+        let roads = on_call::load_roads(&flags.city, city, flags.data.as_deref())?;
         let profile = Profile::load(&flags.city).ok();
         let count = flags.drivers.unwrap_or(on_call::DRIVERS);
         Ok(Self {

@@ -12,7 +12,6 @@ use parking_lot::Mutex;
 use crate::random::OfferAnswer;
 
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct Conduct {
     /// The answer to every offer, instead of a random one.
     pub answer: Option<OfferAnswer>,

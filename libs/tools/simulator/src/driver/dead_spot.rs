@@ -1,26 +1,22 @@
 //! A driver without a network. As in the app, the trip goes on, and the phone later sends its stored
 //! positions, and then each step with the time of its tap.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use chrono::TimeDelta;
+use hexcab_client::{
+    CallError, DriverSession, Patience, is_temporary,
+    wire::{AppMessage, Command, Ping, ServerMessage},
+};
 use hexcab_types::Timestamp;
 use rand::RngExt as _;
 use uuid::Uuid;
 
 use super::{
     COMMAND_TIMEOUT, Driver,
-    link::{self, Link, Position},
     state_machine::{CommandResult, Phase},
 };
-use crate::{
-    api::{
-        error::{CallError, is_temporary},
-        wire::{Command, ServerMessage},
-    },
-    random::Stream,
-    statistics::DriverEvent,
-};
+use crate::{random::Stream, statistics::DriverEvent};
 
 /// As many as one request can have: more than an hour's.
 const STORED_POSITIONS_MAX: usize = 1_000;
@@ -36,7 +32,7 @@ pub(crate) struct DeadSpots {
 
 #[derive(Default)]
 pub(super) struct Backlog {
-    positions: VecDeque<Position>,
+    positions: VecDeque<Ping>,
     steps: VecDeque<(Uuid, Command, Timestamp)>,
     dead_until: Timestamp,
     last_pickup: Uuid,
@@ -48,7 +44,7 @@ impl Backlog {
         !self.steps.is_empty()
     }
 
-    pub fn store(&mut self, position: Position) {
+    pub fn store(&mut self, position: Ping) {
         if self.positions.len() == STORED_POSITIONS_MAX {
             self.positions.pop_front();
         }
@@ -98,23 +94,15 @@ impl Driver {
         }
     }
 
-    pub(super) async fn send_backlog(&mut self, link: &mut Link) -> Result<(), CallError> {
+    pub(super) async fn send_backlog(&mut self, link: &mut DriverSession) -> Result<(), CallError> {
         let mut positions = std::mem::take(&mut self.backlog.positions);
-        // Without the location service, rides must still end.
-        if !positions.is_empty()
-            && let Err(error) = link::report(
-                &mut self.client,
-                self.simulation.city.id.as_str(),
-                positions.make_contiguous(),
-            )
-            .await
-        {
-            self.simulation
-                .statistics
-                .error("driver.positions", error.reason());
+        if !positions.is_empty() {
+            // Without the location service, rides must still end.
+            let _counted = self.report_positions(positions.make_contiguous()).await;
         }
         while let Some((id, step, at)) = self.backlog.steps.front() {
-            link.command(*id, step, Some(*at)).await?;
+            link.send(AppMessage::command(id, step.clone(), Some(*at)))
+                .await?;
             match tokio::time::timeout(COMMAND_TIMEOUT, wait_for_result(link, *id)).await {
                 Ok(Ok(())) => {}
                 Ok(Err(CallError::Refused(reason))) => self
@@ -122,16 +110,40 @@ impl Driver {
                     .statistics
                     .driver(DriverEvent::Refused(step.verb(), reason)),
                 Ok(Err(error)) => return Err(error),
-                Err(_) => return Err(CallError::Network("NO_ANSWER".to_owned())),
+                Err(_) => return Err(CallError::NO_ANSWER),
             }
             self.backlog.steps.pop_front();
         }
         Ok(())
     }
+
+    async fn report_positions(&mut self, pings: &[Ping]) -> Result<(), CallError> {
+        let simulation = Arc::clone(&self.simulation);
+        let api = &simulation.api;
+        // The next step of a story relies on the positions, so only its drivers retry.
+        let retry_for = if api.uses_grpc() {
+            COMMAND_TIMEOUT
+        } else {
+            Duration::ZERO
+        };
+        let mut patience = Patience::lasting(retry_for);
+        let mut attempt = 0;
+        loop {
+            let token = self.user.token().await?;
+            let call = api.report_pings(&token, simulation.city.id.as_str(), pings);
+            let Err(error) = simulation.response_times.measure(call).await else {
+                return Ok(());
+            };
+            self.user
+                .wait_for_retry("driver.positions", error, attempt, &mut patience)
+                .await?;
+            attempt += 1;
+        }
+    }
 }
 
 /// Other messages are outdated, and the driver asks for the current work afterwards.
-async fn wait_for_result(link: &mut Link, command: Uuid) -> Result<(), CallError> {
+async fn wait_for_result(link: &mut DriverSession, command: Uuid) -> Result<(), CallError> {
     while let Some(message) = link.next().await {
         if let ServerMessage::Result {
             request_id,
@@ -143,10 +155,10 @@ async fn wait_for_result(link: &mut Link, command: Uuid) -> Result<(), CallError
         {
             return match reason.filter(|_| !ok) {
                 None => Ok(()),
-                Some(reason) if is_temporary(None, &reason) => Err(CallError::Temporary(reason)),
+                Some(reason) if is_temporary(&reason) => Err(CallError::Temporary(reason)),
                 Some(reason) => Err(CallError::Refused(reason)),
             };
         }
     }
-    Err(CallError::Network("CUT".to_owned()))
+    Err(CallError::CUT)
 }

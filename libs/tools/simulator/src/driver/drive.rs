@@ -83,10 +83,6 @@ impl Drive {
         self.began + TimeDelta::microseconds((self.seconds * 1e6) as i64)
     }
 
-    pub const fn to(&self) -> Point {
-        self.to
-    }
-
     /// The distance driven so far, in metres.
     pub fn driven_m(&self, now: Timestamp) -> f64 {
         let elapsed = (now - self.began).as_seconds_f64() / self.seconds;

@@ -17,13 +17,13 @@ mod tests;
 use std::collections::VecDeque;
 
 use chrono::TimeDelta;
+use hexcab_client::wire::{Amount, Command, Offer, Status};
 use hexcab_road::Origin;
 use hexcab_types::{Point, Timestamp};
 use uuid::Uuid;
 
 use super::drive::{Drive, Motion};
 use crate::{
-    api::wire::{Amount, Command, Offer},
     pickup::PickupDetails,
     random::{OfferAnswer, OfferReaction, SuggestionAnswer},
     statistics::DriverEvent,
@@ -116,16 +116,6 @@ pub enum Phase {
         active: ActiveTrip,
         drive: Drive,
     },
-}
-
-hexcab_types::text_enum! {
-    pub enum Status {
-        Available = "available",
-        /// The driver drives to a pickup or waits there.
-        EnRoute = "en_route",
-        OnTrip = "on_trip",
-        Offline = "offline",
-    }
 }
 
 /// A command that the platform has not answered yet.

@@ -2,13 +2,11 @@
 //! than once or not at all: older versions are ignored, and missed steps are counted when a later
 //! one arrives.
 
+use hexcab_client::wire::{Amount, State, TripView};
 use hexcab_types::Timestamp;
 use uuid::Uuid;
 
-use crate::{
-    api::wire::{Amount, State, TripView},
-    statistics::{Stage, Statistics},
-};
+use crate::statistics::{Stage, Statistics};
 
 #[derive(Debug)]
 pub struct TripTracker {
@@ -146,9 +144,9 @@ fn millis(from: Timestamp, to: Timestamp) -> u64 {
 #[cfg(test)]
 mod tests {
     use chrono::TimeDelta;
+    use hexcab_client::wire::{Cancellation, LatLon};
 
     use super::*;
-    use crate::api::wire::{Cancellation, Place};
 
     fn at(seconds: i64) -> Timestamp {
         Timestamp::from_timestamp(1_000 + seconds, 0).unwrap()
@@ -159,7 +157,7 @@ mod tests {
             state,
             State::EnRoute | State::Arrived | State::InProgress | State::Completed
         );
-        let place = Place {
+        let place = LatLon {
             lat: 37.77,
             lon: -122.41,
         };

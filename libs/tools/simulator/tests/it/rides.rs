@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, future::pending};
 use clap::Parser as _;
 use futures::future::join_all;
 use hexcab_chassis::ClockConfig;
-use hexcab_simulator::{app::App, config::Flags, report::Report};
+use hexcab_simulator::{App, Report, config::Flags};
 
 use crate::gateway::{Failure, Gateway, POLL_INTERVAL};
 

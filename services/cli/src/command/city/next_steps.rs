@@ -1,6 +1,5 @@
 //! The commands that are suggested at the end of an evening.
 
-use anyhow::Context as _;
 use hexcab_stack::{
     folder::CityFile,
     services,

@@ -1,16 +1,17 @@
-//! The rider's app and the driver's app, which use REST and a WebSocket as any other app would.
+//! The rider's app and the driver's app. They keep all fields of a response, and never retry.
 //!
 //! The order of the steps is in [`super::steps`].
 
 use std::time::Duration;
 
-use anyhow::{Context as _, bail};
-use futures::{SinkExt as _, StreamExt as _};
+use anyhow::{Context as _, bail, ensure};
 use hexcab_chassis::Clock;
-use hexcab_stack::sign_in::{Role, SignIn, SignedIn, request_token};
-use serde_json::{Value, json};
-use tokio::{net::TcpStream, time::Instant};
-use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, tungstenite::Message};
+use hexcab_client::{
+    Client, Login, Request, Role, Socket, new_key,
+    wire::{AppMessage, Command, LatLon, Ping, Status},
+};
+use serde_json::Value;
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::RideTarget;
@@ -20,86 +21,68 @@ const PING_INTERVAL: Duration = Duration::from_secs(4);
 /// The longest time to wait for a response.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
-pub struct RestClient {
-    http: reqwest::Client,
-    gateway: String,
-    pub user: SignedIn,
+/// A new user who has signed in.
+pub struct User {
+    pub id: Uuid,
+    client: Client,
+    token: String,
 }
 
-impl RestClient {
+impl User {
     pub async fn sign_in(target: &RideTarget, role: Role) -> anyhow::Result<Self> {
-        let user = request_token(&target.sign_in, SignIn { role, id: None }).await?;
-        let http = reqwest::Client::builder()
-            .timeout(RESPONSE_TIMEOUT)
-            .build()?;
+        let client = Client::new(&target.gateway, &target.sign_in, RESPONSE_TIMEOUT)?;
+        let id = Uuid::now_v7();
+        let tokens = client
+            .sign_in(role, &Login::Id(id))
+            .await
+            .context("cannot sign in")?;
         Ok(Self {
-            http,
-            gateway: target.gateway.clone(),
-            user,
+            id,
+            client,
+            token: tokens.access_token,
         })
     }
 
-    pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
+    pub async fn send(&self, request: Request) -> anyhow::Result<Value> {
+        let request = request.token(&self.token);
+        let path = &request.path;
         let response = self
-            .http
-            .get(format!("{}{path}", self.gateway))
-            .bearer_auth(&self.user.token)
-            .send()
-            .await;
-        read(path, response).await
+            .client
+            .send(&request)
+            .await
+            .with_context(|| format!("cannot call {path}"))?;
+        let body = String::from_utf8_lossy(&response.body);
+        ensure!(
+            response.status.is_success(),
+            "{path}: {}: {body}",
+            response.status
+        );
+        serde_json::from_str(&body).with_context(|| format!("{path}: read {body:?}"))
     }
-
-    /// Sends a `POST` request with a new idempotency key.
-    pub async fn post(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
-        let url = format!("{}{path}", self.gateway);
-        let response = self
-            .http
-            .post(url)
-            .bearer_auth(&self.user.token)
-            .header("Idempotency-Key", Uuid::now_v7().to_string());
-        read(path, response.json(body).send().await).await
-    }
-}
-
-async fn read(path: &str, response: reqwest::Result<reqwest::Response>) -> anyhow::Result<Value> {
-    let answer = response.with_context(|| format!("cannot call {path}"))?;
-    let status = answer.status();
-    let body = answer.text().await.unwrap_or_default();
-    if !status.is_success() {
-        bail!("{path}: {status}: {body}");
-    }
-    serde_json::from_str(&body).with_context(|| format!("{path}: read {body:?}"))
 }
 
 /// A driver's WebSocket session. It receives offers, and sends positions and commands.
 pub struct DriverApp {
-    socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
+    socket: Socket,
     clock: Clock,
-    at: (f64, f64),
-    status: &'static str,
+    at: LatLon,
+    status: Status,
     next_ping: Instant,
 }
 
 impl DriverApp {
     /// Connects and sends the first position.
-    pub async fn connect(
-        target: &RideTarget,
-        user: &SignedIn,
-        at: (f64, f64),
-    ) -> anyhow::Result<Self> {
-        let base = target.gateway.replacen("http", "ws", 1);
-        let url = format!(
-            "{base}/v1/driver/ws?city={}&access_token={}",
-            target.city, user.token
-        );
-        let (socket, _) = tokio_tungstenite::connect_async(url)
+    pub async fn connect(target: &RideTarget, driver: &User, at: LatLon) -> anyhow::Result<Self> {
+        let socket = driver
+            .client
+            .open_driver_socket(&driver.token, target.city.as_str())
             .await
             .context("cannot connect the driver's app")?;
         let mut app = Self {
             socket,
             clock: target.clock.clone(),
             at,
-            status: "available",
+            status: Status::Available,
             next_ping: Instant::now(),
         };
         app.ping().await?;
@@ -107,31 +90,29 @@ impl DriverApp {
     }
 
     /// Changes the driver's position and status, and sends them.
-    pub async fn go(&mut self, at: (f64, f64), status: &'static str) -> anyhow::Result<()> {
+    pub async fn go(&mut self, at: LatLon, status: Status) -> anyhow::Result<()> {
         self.at = at;
         self.status = status;
         self.ping().await
     }
 
-    /// Sends a command and waits for its result, which contains the trip as the driver sees it.
-    pub async fn command(&mut self, mut command: Value) -> anyhow::Result<Value> {
-        let id = Uuid::now_v7().to_string();
-        command["request_id"] = json!(id);
-        self.send(&command).await?;
+    /// Sends a command, waits for its result, and returns the trip's new state.
+    pub async fn command(&mut self, command: Command) -> anyhow::Result<String> {
+        let id = new_key();
+        let verb = command.verb();
+        self.send(AppMessage::command(&id, command, None)).await?;
         let result = self
             .wait_for(RESPONSE_TIMEOUT, |message| {
                 message["type"] == "result" && message["request_id"] == id.as_str()
             })
             .await?;
-        if result["ok"] != true {
-            bail!(
-                "{} was refused: {} {}",
-                command["type"],
-                result["reason"],
-                result["detail"]
-            );
-        }
-        Ok(result)
+        ensure!(
+            result["ok"] == true,
+            "{verb:?} was refused: {} {}",
+            result["reason"],
+            result["detail"]
+        );
+        Ok(result["trip"]["state"].as_str().unwrap_or("?").to_owned())
     }
 
     /// Waits for a matching message, and keeps sending positions meanwhile.
@@ -145,13 +126,9 @@ impl DriverApp {
             tokio::select! {
                 () = tokio::time::sleep_until(deadline) => bail!("the driver's app received no expected message for {} s", timeout.as_secs()),
                 () = tokio::time::sleep_until(self.next_ping) => self.ping().await?,
-                message = self.socket.next() => {
-                    let message = message.context("the driver's app was disconnected")?.context("cannot read from the gateway")?;
-                    let Message::Text(text) = message else { continue };
-                    let message: Value = serde_json::from_str(&text).context("cannot read a message of the gateway")?;
-                    if message["type"] == "error" {
-                        bail!("the gateway reported an error: {message}");
-                    }
+                message = self.socket.next_json() => {
+                    let message = message.context("the driver's app was disconnected")?;
+                    ensure!(message["type"] != "error", "the gateway reported an error: {message}");
                     if wanted(&message) {
                         return Ok(message);
                     }
@@ -162,15 +139,13 @@ impl DriverApp {
 
     async fn ping(&mut self) -> anyhow::Result<()> {
         self.next_ping = Instant::now() + self.clock.to_real(PING_INTERVAL);
-        let (lat, lon) = self.at;
-        let at_ms = self.clock.now().timestamp_millis();
-        let ping = json!({"type": "ping", "lat": lat, "lon": lon, "recorded_at_ms": at_ms, "status": self.status});
-        self.send(&ping).await
+        let ping = Ping::new(self.at, self.clock.now(), self.status);
+        self.send(AppMessage::Ping(ping)).await
     }
 
-    async fn send(&mut self, message: &Value) -> anyhow::Result<()> {
+    async fn send(&mut self, message: AppMessage) -> anyhow::Result<()> {
         self.socket
-            .send(Message::text(message.to_string()))
+            .send(message.to_json())
             .await
             .context("cannot send to the gateway")
     }

@@ -7,12 +7,17 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use hexcab_stack::{sign_in::Role, stop::Stop};
-use serde_json::{Value, json};
+use hexcab_client::{
+    Role, new_key, ride,
+    wire::{Command, Status},
+};
+use hexcab_stack::stop::Stop;
+use serde_json::Value;
+use uuid::Uuid;
 
 use super::{
     Places, RideTarget,
-    apps::{DriverApp, RestClient},
+    apps::{DriverApp, User},
 };
 
 /// The longest time to wait for an offer, in city time. The search ends by itself after eight
@@ -38,8 +43,8 @@ async fn take_ride(target: &RideTarget) -> anyhow::Result<()> {
         dropoff,
         start,
     } = target.places;
-    let rider = RestClient::sign_in(target, Role::Rider).await?;
-    let driver = RestClient::sign_in(target, Role::Driver).await?;
+    let rider = User::sign_in(target, Role::Rider).await?;
+    let driver = User::sign_in(target, Role::Driver).await?;
     let step = |service: &str, what: String| {
         println!(
             "{}  {service:<9} {what}",
@@ -48,16 +53,19 @@ async fn take_ride(target: &RideTarget) -> anyhow::Result<()> {
     };
     step(
         "sign-in",
-        format!("rider {}, driver {}", rider.user.id, driver.user.id),
+        format!("rider {}, driver {}", rider.id, driver.id),
     );
-    let mut app = DriverApp::connect(target, &driver.user, start).await?;
+    let mut app = DriverApp::connect(target, &driver, start).await?;
     step(
         "location",
-        format!("the driver is at {}, {} and available", start.0, start.1),
+        format!(
+            "the driver is at {}, {} and available",
+            start.lat, start.lon
+        ),
     );
 
     let quote = rider
-        .post("/v1/quotes", &target.places.quote_request(&target.city))
+        .send(target.places.quote_request(&target.city).key(new_key()))
         .await?;
     let surge = quote["surge_bp"].as_f64().unwrap_or_default() / 10_000.0;
     step(
@@ -70,17 +78,19 @@ async fn take_ride(target: &RideTarget) -> anyhow::Result<()> {
             quote["duration_s"]
         ),
     );
-    let trip = rider
-        .post("/v1/trips", &json!({"quote_token": quote["token"]}))
-        .await?;
-    let id = text(&trip["id"]).to_owned();
-    step("trip", format!("trip {id} is {}", text(&trip["state"])));
-    step("payment", format!("holds {}", money(&trip["fare"])));
+    let order = ride::order(text(&quote["token"])).key(new_key());
+    let ordered = rider.send(order).await?;
+    let trip: Uuid = text(&ordered["id"]).parse()?;
+    step(
+        "trip",
+        format!("trip {trip} is {}", text(&ordered["state"])),
+    );
+    step("payment", format!("holds {}", money(&ordered["fare"])));
 
     let timeout = target.clock.to_real(OFFER_TIMEOUT) + Duration::from_secs(60);
     let offer = app
         .wait_for(timeout, |message| {
-            message["type"] == "offer" && message["trip"] == id.as_str()
+            message["type"] == "offer" && message["trip"] == ordered["id"]
         })
         .await
         .context(
@@ -95,39 +105,28 @@ async fn take_ride(target: &RideTarget) -> anyhow::Result<()> {
             text(&offer["expires_at"])
         ),
     );
-    let accepted = app
-        .command(json!({"type": "accept", "trip": id, "epoch": offer["epoch"]}))
-        .await?;
-    step("trip", format!("accepted: {}", state(&accepted)));
+    let epoch = serde_json::from_value(offer["epoch"].clone())?;
+    let state = app.command(Command::Accept { trip, epoch }).await?;
+    step("trip", format!("accepted: {state}"));
 
-    app.go(pickup, "en_route").await?;
-    let arrived = app
-        .command(json!({"type": "arrive", "trip": id, "lat": pickup.0, "lon": pickup.1}))
+    app.go(pickup, Status::EnRoute).await?;
+    let state = app.command(Command::Arrive { trip, at: pickup }).await?;
+    step("trip", format!("the driver arrived at the pickup: {state}"));
+    let view = rider.send(ride::get_trip(trip)).await?;
+    let code = text(&view["start_code"]);
+    let state = app
+        .command(Command::Start {
+            trip,
+            code: code.to_owned(),
+        })
         .await?;
-    step(
-        "trip",
-        format!("the driver arrived at the pickup: {}", state(&arrived)),
-    );
-    let view = rider.get(&format!("/v1/trips/{id}")).await?;
-    let code = text(&view["start_code"]).to_owned();
-    let started = app
-        .command(json!({"type": "start", "trip": id, "code": code}))
-        .await?;
-    step(
-        "trip",
-        format!("the rider says {code}: {}", state(&started)),
-    );
+    step("trip", format!("the rider says {code}: {state}"));
 
-    app.go(dropoff, "on_trip").await?;
-    let done = app
-        .command(json!({"type": "complete", "trip": id, "lat": dropoff.0, "lon": dropoff.1}))
-        .await?;
-    step(
-        "trip",
-        format!("arrived at the destination: {}", state(&done)),
-    );
-    app.go(dropoff, "offline").await?;
-    let end = rider.get(&format!("/v1/trips/{id}")).await?;
+    app.go(dropoff, Status::OnTrip).await?;
+    let state = app.command(Command::complete(trip, dropoff)).await?;
+    step("trip", format!("arrived at the destination: {state}"));
+    app.go(dropoff, Status::Offline).await?;
+    let end = rider.send(ride::get_trip(trip)).await?;
     step("payment", format!("captures {}", money(&end["charge"])));
     let trace = text(&end["trace_id"]).to_owned();
     println!("trace {trace}");
@@ -177,10 +176,6 @@ async fn show_trace(control: &str, trace: &str) -> anyhow::Result<()> {
 
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or("?")
-}
-
-fn state(result: &Value) -> String {
-    text(&result["trip"]["state"]).to_owned()
 }
 
 fn money(value: &Value) -> String {

@@ -26,7 +26,7 @@ pub(super) fn plan(
     window: &Range<Timestamp>,
     random: SeededRandom,
 ) -> anyhow::Result<Plan> {
-    let roads = on_call::roads(&flags.city, city, flags.data.as_deref())?;
+    let roads = on_call::load_roads(&flags.city, city, flags.data.as_deref())?;
     let open = roads.at(window.start);
     let junctions: Vec<Point> = open
         .as_deref()

@@ -3,19 +3,16 @@
 //! decides the position on the road.
 
 use chrono::TimeDelta;
+use hexcab_client::{
+    is_temporary,
+    wire::{Command, CurrentWork, LatLon, Offer, State, TripView},
+};
 use hexcab_road::Origin;
 use hexcab_types::{Point, Timestamp};
 use uuid::Uuid;
 
 use super::{ActiveTrip, Environment, OFFER_GRACE, Phase, RIDER_CHECK_INTERVAL, StateMachine};
-use crate::{
-    api::{
-        error,
-        wire::{Command, CurrentWork, Offer, Place, State, TripView},
-    },
-    random::OfferAnswer,
-    statistics::DriverEvent,
-};
+use crate::{random::OfferAnswer, statistics::DriverEvent};
 
 /// A ride without a destination ends this far south of its pickup: about a kilometre.
 const OPEN_RIDE_DEGREES: f64 = 0.01;
@@ -152,7 +149,7 @@ impl<W: Environment> StateMachine<W> {
         if outcome.ok {
             self.refusals = 0;
             self.on_success(&pending.command, outcome.trip.as_deref(), now);
-        } else if error::is_temporary(None, &reason) {
+        } else if is_temporary(&reason) {
             self.environment.record(DriverEvent::Failed(verb, reason));
             pending.send_at = now + self.retry_delay(pending.failures);
             pending.attempts = 0;
@@ -258,7 +255,7 @@ impl<W: Environment> StateMachine<W> {
             self.end_trip(now);
             return;
         }
-        if let Some(dropoff) = view.dropoff.and_then(Place::point) {
+        if let Some(dropoff) = view.dropoff.and_then(LatLon::point) {
             self.change_destination(dropoff, now);
         }
         match (&self.phase, view.state) {
@@ -418,9 +415,9 @@ impl<W: Environment> StateMachine<W> {
 }
 
 /// Where a ride begins and ends.
-fn ends(pickup: Place, dropoff: Option<Place>) -> Option<(Point, Point)> {
+fn ends(pickup: LatLon, dropoff: Option<LatLon>) -> Option<(Point, Point)> {
     let lat = pickup.lat - OPEN_RIDE_DEGREES;
-    let end = dropoff.unwrap_or(Place { lat, ..pickup });
+    let end = dropoff.unwrap_or(LatLon { lat, ..pickup });
     pickup.point().zip(end.point())
 }
 

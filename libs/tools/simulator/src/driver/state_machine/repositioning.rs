@@ -1,11 +1,11 @@
 //! Handles suggestions to wait elsewhere, and counts the distance that a driver drives. Every metre
 //! is counted once, by the purpose of the drive.
 
+use hexcab_client::wire::{Command, Suggestion};
 use hexcab_types::{Point, Timestamp};
 
 use super::{Environment, Phase, StateMachine};
 use crate::{
-    api::wire::{Command, Suggestion},
     random::SuggestionAnswer,
     statistics::{DrivePurpose, DriverEvent},
 };

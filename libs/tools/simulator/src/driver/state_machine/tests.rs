@@ -3,13 +3,11 @@
 use std::{cell::RefCell, rc::Rc};
 
 use chrono::TimeDelta;
+use hexcab_client::wire::{CurrentWork, State, TripView};
 use hexcab_road::{HourOfWeek, Leg, RoadTimes, Route};
 
 use super::*;
-use crate::{
-    api::wire::{CurrentWork, State, TripView},
-    statistics::DrivePurpose,
-};
+use crate::statistics::DrivePurpose;
 
 mod interruptions;
 mod orders;

@@ -4,7 +4,7 @@ use super::*;
 
 fn riding(ordered: &TripView) -> TestDriver {
     let mut s = test_driver(OfferAnswer::Accept);
-    let current = crate::api::wire::CurrentWork {
+    let current = hexcab_client::wire::CurrentWork {
         offer: None,
         trip: Some(ordered.clone()),
     };

@@ -2,8 +2,8 @@
 
 use super::*;
 
-fn suggestion() -> crate::api::wire::Suggestion {
-    crate::api::wire::Suggestion {
+fn suggestion() -> hexcab_client::wire::Suggestion {
+    hexcab_client::wire::Suggestion {
         suggestion: Uuid::from_u128(9),
         expires_at: at(120),
         destination: point(37.80).into(),

@@ -1,18 +1,19 @@
-//! The gateway's JSON messages, with only the fields that the simulator needs.
+//! The gateway's JSON messages, with only the fields that this client needs.
 
-use chrono::{DateTime, Utc};
 use hexcab_types::{Point, Timestamp};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+const METRES_PER_DEGREE_OF_LATITUDE: f64 = 111_195.0;
+
 /// Coordinates in degrees.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub struct Place {
+pub struct LatLon {
     pub lat: f64,
     pub lon: f64,
 }
 
-impl From<Point> for Place {
+impl From<Point> for LatLon {
     fn from(point: Point) -> Self {
         Self {
             lat: point.lat(),
@@ -21,10 +22,23 @@ impl From<Point> for Place {
     }
 }
 
-impl Place {
+impl LatLon {
     /// The point; `None` if the coordinates are out of range.
     pub fn point(self) -> Option<Point> {
         Point::from_degrees(self.lat, self.lon).ok()
+    }
+
+    pub fn json(self) -> serde_json::Value {
+        serde_json::json!(self)
+    }
+
+    /// The place this many metres to the north.
+    #[must_use]
+    pub fn north(self, metres: f64) -> Self {
+        Self {
+            lat: self.lat + metres / METRES_PER_DEGREE_OF_LATITUDE,
+            ..self
+        }
     }
 }
 
@@ -51,15 +65,7 @@ pub enum State {
 
 impl State {
     pub const fn is_final(self) -> bool {
-        match self {
-            Self::Completed | Self::Cancelled | Self::Expired => true,
-            Self::Requested
-            | Self::Offered
-            | Self::EnRoute
-            | Self::Arrived
-            | Self::InProgress
-            | Self::Unknown => false,
-        }
+        matches!(self, Self::Completed | Self::Cancelled | Self::Expired)
     }
 }
 
@@ -73,39 +79,30 @@ pub struct TripView {
     /// The number of the trip's last offer; 0 before the first.
     #[serde(default)]
     pub epoch: i32,
-    pub pickup: Place,
+    pub pickup: LatLon,
     /// `None` for an order without a destination.
-    pub dropoff: Option<Place>,
+    pub dropoff: Option<LatLon>,
     /// How the rider pays, such as `CARD`.
     #[serde(default)]
     pub payment_method: String,
     /// The code that the rider tells the driver. Only riders receive it.
-    #[serde(default)]
     pub start_code: Option<String>,
     /// Who cancelled the trip, and why.
-    #[serde(default)]
     pub cancellation: Option<Cancellation>,
     /// The quoted price.
-    #[serde(default)]
     pub fare: Option<Amount>,
     /// Set if the taximeter decides the price.
-    #[serde(default)]
     pub meter: Option<Meter>,
     /// The final price.
-    #[serde(default)]
     pub charge: Option<Amount>,
     /// When the trip was requested, in city time.
-    #[serde(default)]
-    pub created_at: Option<DateTime<Utc>>,
+    pub created_at: Option<Timestamp>,
     /// When a driver accepted, in city time.
-    #[serde(default)]
-    pub accepted_at: Option<DateTime<Utc>>,
+    pub accepted_at: Option<Timestamp>,
     /// When the driver arrived at the pickup, in city time.
-    #[serde(default)]
-    pub arrived_at: Option<DateTime<Utc>>,
+    pub arrived_at: Option<Timestamp>,
     /// When the driver may report a no-show, in city time.
-    #[serde(default)]
-    pub no_show_at: Option<DateTime<Utc>>,
+    pub no_show_at: Option<Timestamp>,
 }
 
 /// The terms of a trip whose price the taximeter decides.
@@ -163,9 +160,9 @@ pub struct Offer {
     pub epoch: i32,
     /// When the offer expires, in city time.
     pub expires_at: Timestamp,
-    pub pickup: Place,
+    pub pickup: LatLon,
     /// `None` for an order without a destination.
-    pub dropoff: Option<Place>,
+    pub dropoff: Option<LatLon>,
     /// The estimated duration of the ride in seconds.
     #[serde(default)]
     pub duration_s: f64,
@@ -177,15 +174,13 @@ pub struct Suggestion {
     pub suggestion: Uuid,
     /// When the suggestion expires, in city time.
     pub expires_at: Timestamp,
-    pub destination: Place,
+    pub destination: LatLon,
 }
 
 /// A driver's current offer and trip.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 pub struct CurrentWork {
-    #[serde(default)]
     pub offer: Option<Offer>,
-    #[serde(default)]
     pub trip: Option<TripView>,
 }
 
@@ -210,10 +205,8 @@ pub enum ServerMessage {
         /// The idempotency key of the command.
         request_id: Uuid,
         ok: bool,
-        #[serde(default)]
         reason: Option<String>,
         /// The trip after the command.
-        #[serde(default)]
         trip: Option<Box<TripView>>,
     },
     /// The gateway could not handle a message.
@@ -245,7 +238,7 @@ pub enum Command {
     Arrive {
         trip: Uuid,
         #[serde(flatten)]
-        at: Place,
+        at: LatLon,
     },
     Start {
         trip: Uuid,
@@ -255,7 +248,7 @@ pub enum Command {
     Complete {
         trip: Uuid,
         #[serde(flatten)]
-        at: Place,
+        at: LatLon,
         /// What the taximeter shows, if it decides the price.
         #[serde(skip_serializing_if = "Option::is_none")]
         metered: Option<Amount>,
@@ -280,6 +273,16 @@ pub enum Command {
 }
 
 impl Command {
+    /// Completes a trip whose price and payment method are fixed.
+    pub const fn complete(trip: Uuid, at: LatLon) -> Self {
+        Self::Complete {
+            trip,
+            at,
+            metered: None,
+            paid_with: None,
+        }
+    }
+
     /// The name of the command in the JSON.
     pub const fn verb(&self) -> &'static str {
         match self {
@@ -296,12 +299,85 @@ impl Command {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct CommandMessage<'a> {
-    /// The idempotency key.
-    pub request_id: Uuid,
+hexcab_types::text_enum! {
+    /// What a driver does.
+    #[derive(Serialize)]
+    #[serde(rename_all = "snake_case")]
+    pub enum Status {
+        Available = "available",
+        /// The driver drives to a pickup or waits there.
+        EnRoute = "en_route",
+        OnTrip = "on_trip",
+        Offline = "offline",
+    }
+}
+
+#[derive(Debug, Clone, Copy, Serialize)]
+pub struct Ping {
     #[serde(flatten)]
-    pub command: &'a Command,
+    pub at: LatLon,
+    /// In city time.
+    pub recorded_at_ms: i64,
+    pub status: Status,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heading_deg: Option<u16>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub speed_cm_s: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accuracy_m: Option<u32>,
+}
+
+impl Ping {
+    pub const fn new(at: LatLon, time: Timestamp, status: Status) -> Self {
+        Self {
+            at,
+            recorded_at_ms: time.timestamp_millis(),
+            status,
+            heading_deg: None,
+            speed_cm_s: None,
+            accuracy_m: None,
+        }
+    }
+}
+
+/// A message of a driver's app in its session.
+#[derive(Debug, Clone, Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum AppMessage {
+    Ping(Ping),
+    /// Replaces the session's access token.
+    Renew {
+        request_id: String,
+        token: String,
+    },
+    #[serde(untagged)]
+    Command {
+        /// The idempotency key.
+        request_id: String,
+        #[serde(flatten)]
+        command: Command,
+        /// The time of the tap. Without it, the command counts from its arrival.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        recorded_at_ms: Option<i64>,
+    },
+}
+
+impl AppMessage {
+    pub fn command(
+        request_id: impl ToString,
+        command: Command,
+        tapped_at: Option<Timestamp>,
+    ) -> Self {
+        Self::Command {
+            request_id: request_id.to_string(),
+            command,
+            recorded_at_ms: tapped_at.map(|at| at.timestamp_millis()),
+        }
+    }
+
+    pub fn to_json(&self) -> String {
+        serde_json::to_string(self).expect("all keys are strings")
+    }
 }
 
 #[cfg(test)]
@@ -309,23 +385,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_has_the_json_format_of_the_gateway() {
+    fn pings_and_commands_have_the_json_format_of_the_gateway() {
         let trip = Uuid::from_u128(1);
-        let command = Command::Arrive {
-            trip,
-            at: Place {
-                lat: 37.5,
-                lon: -122.5,
-            },
+        let at = LatLon::from(Point::from_degrees(37.7749, -122.4194).unwrap());
+        let now = Timestamp::from_timestamp_millis(7).unwrap();
+        let ping = Ping {
+            heading_deg: Some(271),
+            ..Ping::new(at, now, Status::EnRoute)
         };
-        let text = serde_json::to_value(CommandMessage {
-            request_id: Uuid::from_u128(2),
-            command: &command,
-        });
-        let expected = serde_json::json!({
-            "request_id": Uuid::from_u128(2), "type": "arrive", "trip": trip, "lat": 37.5, "lon": -122.5
-        });
-        assert_eq!(text.unwrap(), expected);
+        assert_eq!(
+            AppMessage::Ping(ping).to_json(),
+            r#"{"type":"ping","lat":37.7749,"lon":-122.4194,"recorded_at_ms":7,"status":"en_route","heading_deg":271}"#
+        );
+        assert_eq!(
+            AppMessage::command("k", Command::Arrive { trip, at }, Some(now)).to_json(),
+            format!(
+                r#"{{"request_id":"k","type":"arrive","trip":"{trip}","lat":37.7749,"lon":-122.4194,"recorded_at_ms":7}}"#
+            )
+        );
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Converts between the protos of a driver's session and the messages in [`crate::api::wire`].
+//! Converts between the protos of a driver's session and the messages in [`crate::wire`].
 
 use hexcab_proto::{
     common::v1::{LatLng, Money},
@@ -7,35 +7,79 @@ use hexcab_proto::{
         self as pb, open_session_request::Message as Sent,
         open_session_response::Message as Received, trip_action::Step,
     },
+    location::v1::DriverStatus,
     trip::v1::PaymentMethod,
 };
-use hexcab_types::Timestamp;
 use uuid::Uuid;
 
-use crate::api::wire::{
-    Amount, Cancellation, Command, Meter, Offer, Place, ServerMessage, Suggestion, TripView,
+use crate::wire::{
+    Amount, AppMessage, Cancellation, Command, LatLon, Meter, Offer, Ping, ServerMessage, Status,
+    Suggestion, TripView,
 };
 
-pub(crate) fn write(request_id: Uuid, command: Command, tapped_at: Option<Timestamp>) -> Sent {
-    let position = |at: Place| at.point().map(LatLng::from).unwrap_or_default();
+/// The speed of a phone that does not know it.
+const UNKNOWN_SPEED: u32 = u32::MAX;
+
+impl From<AppMessage> for pb::OpenSessionRequest {
+    fn from(message: AppMessage) -> Self {
+        let message = match message {
+            AppMessage::Ping(ping) => Sent::Ping(ping.into()),
+            AppMessage::Renew { request_id, token } => Sent::Renew(pb::Renew { request_id, token }),
+            AppMessage::Command {
+                request_id,
+                command,
+                recorded_at_ms,
+            } => write_command(&request_id, command, recorded_at_ms),
+        };
+        Self {
+            message: Some(message),
+        }
+    }
+}
+
+impl From<Ping> for pb::DriverPing {
+    fn from(ping: Ping) -> Self {
+        let status = match ping.status {
+            Status::Available => DriverStatus::Available,
+            Status::EnRoute => DriverStatus::EnRoute,
+            Status::OnTrip => DriverStatus::OnTrip,
+            Status::Offline => DriverStatus::Offline,
+        };
+        Self {
+            position: Some(position(ping.at)),
+            record_time_ms: ping.recorded_at_ms,
+            status: status.into(),
+            heading_deg: ping.heading_deg.unwrap_or_default().into(),
+            speed_cm_s: ping.speed_cm_s.unwrap_or(UNKNOWN_SPEED),
+            accuracy_m: ping.accuracy_m.unwrap_or_default(),
+            ..Self::default()
+        }
+    }
+}
+
+fn position(at: LatLon) -> LatLng {
+    at.point().map(LatLng::from).unwrap_or_default()
+}
+
+fn write_command(request_id: &str, command: Command, recorded_at_ms: Option<i64>) -> Sent {
     let answer = |trip: Uuid, epoch, accept| {
         Sent::Answer(pb::OfferAnswer {
-            request_id: request_id.to_string(),
+            request_id: request_id.to_owned(),
             trip: format!("trips/{trip}"),
             epoch,
             accept,
         })
     };
     let action = |trip: Uuid, step| pb::TripAction {
-        request_id: request_id.to_string(),
+        request_id: request_id.to_owned(),
         trip: format!("trips/{trip}"),
         step: Some(step),
-        record_time_ms: tapped_at.map_or(0, |at| at.timestamp_millis()),
+        record_time_ms: recorded_at_ms.unwrap_or_default(),
         ..pb::TripAction::default()
     };
     let reply = |suggestion: Uuid, follow| {
         Sent::SuggestionAnswer(pb::SuggestionAnswer {
-            request_id: request_id.to_string(),
+            request_id: request_id.to_owned(),
             suggestion: format!("suggestions/{suggestion}"),
             follow,
         })
@@ -143,8 +187,8 @@ fn read_id(name: &str) -> Option<Uuid> {
     name.split_once('/')?.1.parse().ok()
 }
 
-fn read_place(position: Option<LatLng>) -> Option<Place> {
-    point(position, "").ok().map(Place::from)
+fn read_place(position: Option<LatLng>) -> Option<LatLon> {
+    point(position, "").ok().map(LatLon::from)
 }
 
 fn read_amount(money: Money) -> Amount {

@@ -1,16 +1,18 @@
 //! The gateway's public gRPC API: calls with a user's token, and a driver's session.
 
-pub(crate) mod messages;
+mod messages;
+
+use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::{SinkExt as _, channel::mpsc, future::BoxFuture};
 use hexcab_chassis::status;
 use hexcab_proto::gateway::v1::{
-    GetCurrentOfferRequest, OpenSessionRequest, OpenSessionResponse,
+    GetCurrentOfferRequest, OpenSessionRequest, OpenSessionResponse, ReportPingsRequest,
     driver_app_service_client::DriverAppServiceClient,
-    driver_trip_service_client::DriverTripServiceClient, open_session_request::Message,
+    driver_trip_service_client::DriverTripServiceClient,
 };
-use reqwest::Method;
+use serde::de::IgnoredAny;
 use tonic::{
     Code, Request, Response, Status, Streaming,
     metadata::AsciiMetadataValue,
@@ -18,11 +20,9 @@ use tonic::{
     transport::{Channel, Endpoint},
 };
 
-use super::{
-    Api, CALL_TIMEOUT, UserClient,
-    error::CallError,
-    patience::Patience,
-    wire::{CurrentWork, ServerMessage},
+use crate::{
+    CallError, Client, ride,
+    wire::{AppMessage, CurrentWork, Ping, ServerMessage},
 };
 
 const QUEUED_MESSAGES_MAX: usize = 16;
@@ -33,7 +33,7 @@ pub type Connection = InterceptedService<Channel, Bearer>;
 pub type Attempt<T> = BoxFuture<'static, Result<Response<T>, Status>>;
 
 #[derive(Debug)]
-pub(super) struct Port {
+pub(crate) struct Port {
     endpoint: Endpoint,
     channel: Channel,
 }
@@ -69,27 +69,25 @@ fn call_error(status: Status) -> CallError {
     match status::reason(&status) {
         _ if status.code() == Code::Unauthenticated => CallError::Unauthorized,
         // Every error of the gateway has a reason.
-        None => CallError::Network("NO_ANSWER".to_owned()),
+        None => CallError::NO_ANSWER,
         Some(reason) if TEMPORARY.contains(&status.code()) => CallError::Temporary(reason),
         Some(reason) => CallError::Refused(reason),
     }
 }
 
-impl Api {
-    /// Enables [`UserClient::rpc`], and lets drivers use gRPC instead of REST and WebSockets.
-    pub fn with_grpc(self, url: &str) -> anyhow::Result<Self> {
+impl Client {
+    /// Enables [`Client::rpc`], and lets drivers use gRPC instead of REST and WebSockets.
+    pub fn with_grpc(mut self, url: &str) -> anyhow::Result<Self> {
         let endpoint = Endpoint::from_shared(url.to_owned())
             .with_context(|| format!("{url:?} is not the URL of a gRPC port"))?
-            .connect_timeout(CALL_TIMEOUT)
-            .timeout(CALL_TIMEOUT);
+            .connect_timeout(self.timeout)
+            .timeout(self.timeout);
         let channel = endpoint.connect_lazy();
-        Ok(Self {
-            grpc: Some(Port { endpoint, channel }),
-            ..self
-        })
+        self.grpc = Some(Port { endpoint, channel });
+        Ok(self)
     }
 
-    pub(crate) const fn uses_grpc(&self) -> bool {
+    pub const fn uses_grpc(&self) -> bool {
         self.grpc.is_some()
     }
 
@@ -99,24 +97,66 @@ impl Api {
             .ok_or_else(|| CallError::Refused("BAD_ADDRESS".to_owned()))
     }
 
-    pub(crate) async fn current_work(&self, token: &str) -> Result<CurrentWork, CallError> {
-        let Some(port) = &self.grpc else {
+    /// Calls an RPC once, as the user with this token.
+    pub async fn rpc<T, F>(
+        &self,
+        token: &str,
+        call: impl FnOnce(Connection) -> F,
+    ) -> Result<T, CallError>
+    where
+        F: Future<Output = Result<Response<T>, Status>>,
+    {
+        let connection = authorize(self.port()?.channel.clone(), token)?;
+        Ok(call(connection).await.map_err(call_error)?.into_inner())
+    }
+
+    /// A driver's offer and trip.
+    pub async fn current_work(&self, token: &str) -> Result<CurrentWork, CallError> {
+        if !self.uses_grpc() {
             return self
-                .call(token, Method::GET, "/v1/driver/current", None, None)
+                .call(&crate::Request::get("/v1/driver/current").token(token))
                 .await;
+        }
+        let call = |connection| async {
+            DriverTripServiceClient::new(connection)
+                .get_current_offer(GetCurrentOfferRequest {})
+                .await
         };
-        let current = DriverTripServiceClient::new(authorize(port.channel.clone(), token)?)
-            .get_current_offer(GetCurrentOfferRequest {})
-            .await
-            .map_err(call_error)?
-            .into_inner();
+        let current = self.rpc(token, call).await?;
         Ok(CurrentWork {
             offer: current.offer.and_then(messages::read_offer),
             trip: current.trip.and_then(messages::read_trip),
         })
     }
 
-    pub(crate) async fn open_session(&self, token: &str, city: &str) -> Result<Session, CallError> {
+    /// Returns when the platform has the positions.
+    pub async fn report_pings(
+        &self,
+        token: &str,
+        city: &str,
+        pings: &[Ping],
+    ) -> Result<(), CallError> {
+        if !self.uses_grpc() {
+            let request = ride::report_pings(city, pings).token(token);
+            return self.call::<IgnoredAny>(&request).await.map(drop);
+        }
+        let request = ReportPingsRequest {
+            city: city.to_owned(),
+            pings: pings.iter().map(|&ping| ping.into()).collect(),
+        };
+        let call = |connection| async {
+            DriverTripServiceClient::new(connection)
+                .report_pings(request)
+                .await
+        };
+        self.rpc(token, call).await.map(drop)
+    }
+
+    pub(crate) async fn open_grpc_session(
+        &self,
+        token: &str,
+        city: &str,
+    ) -> Result<Session, CallError> {
         // A connection has a limited number of streams, so each phone has its own.
         let connection = authorize(self.port()?.endpoint.connect_lazy(), token)?;
         let (requests, queued) = mpsc::channel(QUEUED_MESSAGES_MAX);
@@ -133,38 +173,15 @@ impl Api {
         Ok(Session {
             requests,
             responses,
+            timeout: self.timeout,
         })
     }
 }
 
-impl UserClient {
-    /// Calls an RPC as this user, and retries temporary errors until `patience` is over.
-    pub async fn rpc<T>(
-        &mut self,
-        mut patience: Patience,
-        call: &(dyn Fn(Connection) -> Attempt<T> + Sync),
-    ) -> Result<T, CallError> {
-        let mut attempt = 0;
-        loop {
-            let connection = authorize(self.api.port()?.channel.clone(), &self.token().await?)?;
-            let measured = self.api.response_times.begin();
-            let error = match call(connection).await {
-                Ok(response) => return Ok(response.into_inner()),
-                Err(status) => call_error(status),
-            };
-            drop(measured);
-            if error == CallError::Unauthorized {
-                self.forget_token();
-            }
-            self.wait_for_retry(error, attempt, &mut patience).await?;
-            attempt += 1;
-        }
-    }
-}
-
-pub(crate) struct Session {
+pub struct Session {
     requests: mpsc::Sender<OpenSessionRequest>,
     responses: Streaming<OpenSessionResponse>,
+    timeout: Duration,
 }
 
 impl Session {
@@ -179,20 +196,18 @@ impl Session {
         )
     }
 
-    pub async fn send(&mut self, message: Message) -> Result<(), CallError> {
-        let request = OpenSessionRequest {
-            message: Some(message),
-        };
-        match tokio::time::timeout(CALL_TIMEOUT, self.requests.send(request)).await {
+    pub async fn send(&mut self, message: AppMessage) -> Result<(), CallError> {
+        match tokio::time::timeout(self.timeout, self.requests.send(message.into())).await {
             Ok(Ok(())) => Ok(()),
-            Ok(Err(_)) | Err(_) => Err(CallError::Network("CUT".to_owned())),
+            Ok(Err(_)) | Err(_) => Err(CallError::CUT),
         }
     }
 
     /// Waits until the gateway has read everything. Dropping the session would lose what is queued.
     pub async fn close(mut self) {
         self.requests.close_channel();
+        let timeout = self.timeout;
         let drained = async { while self.next().await.is_some() {} };
-        let _ = tokio::time::timeout(CALL_TIMEOUT, drained).await;
+        let _ = tokio::time::timeout(timeout, drained).await;
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::error::CallError;
+use crate::CallError;
 
 /// The real times after which a call is not repeated.
 #[derive(Debug, Clone, Copy)]
@@ -35,8 +35,27 @@ impl Patience {
         }
     }
 
+    /// Waits for `backoff`, or longer if the gateway asks for that. Returns the error instead if
+    /// there is no further attempt.
+    pub async fn wait_for_retry(
+        &mut self,
+        error: CallError,
+        backoff: Duration,
+    ) -> Result<(), CallError> {
+        let mut next = Instant::now() + backoff;
+        if let CallError::Busy { wait, .. } = error {
+            next = next.max(Instant::now() + wait);
+        }
+        // `Unauthorized` is retried, too, because the next attempt gets a new token.
+        if !self.allows(&error, next) {
+            return Err(error);
+        }
+        tokio::time::sleep_until(next).await;
+        Ok(())
+    }
+
     /// Records a failed attempt, and returns whether another one is made at `next`.
-    pub(super) fn allows(&mut self, error: &CallError, next: Instant) -> bool {
+    fn allows(&mut self, error: &CallError, next: Instant) -> bool {
         if !error.is_overload() {
             // The attempt may have created a trip. Only a repetition tells the rider about it.
             self.while_refused_until = self.until;
@@ -70,7 +89,7 @@ mod tests {
     fn a_call_with_an_unknown_result_is_repeated_for_the_whole_time() {
         let start = Instant::now();
         let mut patience = Patience::until(start + 5 * MINUTE).while_refused_until(start + MINUTE);
-        assert!(patience.allows(&CallError::Network("NO_ANSWER".to_owned()), start));
+        assert!(patience.allows(&CallError::NO_ANSWER, start));
         assert!(patience.allows(&busy(), start + 5 * MINUTE));
         assert!(!patience.allows(&busy(), start + 6 * MINUTE));
     }
