@@ -21,6 +21,9 @@ protos() (
     old=$(mktemp -d)
     trap 'rm -rf "$old"' EXIT
     git archive "$commit" proto | tar -x -C "$old"
+    # These internal RPCs are deleted: every service of the release runs without them. Public RPCs and events are never listed.
+    rm -f "$old/proto/hexcab/trip/v1/track_service.proto"
+    sed -i -E '/^  rpc GetObjection\(/d; /^message GetObjection(Request|Response) \{/,/^\}/d' "$old/proto/hexcab/trip/v1/objection_service.proto"
     # The rules are those of the release, so that an edit of buf.yaml excuses nothing.
     (cd proto && buf breaking --against "$old/proto" --config "$old/proto/buf.yaml") ||
         die "the protos break clients of release $release: restore what is listed above, and add beside it"
@@ -50,7 +53,7 @@ check() {
 }
 
 deny() {
-    setup_rust_tool cargo-deny 0.19.0
+    setup_rust_tool cargo-deny 0.22.3
     [ $# -gt 0 ] || set -- bans licenses sources
     cargo-deny --log-level error check "$@"
 }

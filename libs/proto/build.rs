@@ -6,17 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use prost_types::FileDescriptorProto;
 
-/// The generated files of the services whose methods have defaults, so that fakes in tests and
-/// programs of earlier releases need not implement every RPC.
-const WITH_FAKES: [&str; 7] = [
-    "hexcab.dispatch.v1.rs",
-    "hexcab.pricing.v1.rs",
-    "hexcab.identity.v1.rs",
-    "hexcab.location.v1.rs",
-    "hexcab.trip.v1.rs",
-    "hexcab.payment.v1.rs",
-    "hexcab.notification.v1.rs",
-];
+const STREAM_CODEC: &str = "crate::stream_codec::StreamCodec";
 
 fn main() -> anyhow::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../proto");
@@ -40,32 +30,17 @@ fn main() -> anyhow::Result<()> {
     let files = compiler.file_descriptor_set();
     let texts: String = files.file.iter().flat_map(enum_texts).collect();
     std::fs::write(out.join("enum_texts.rs"), texts)?;
-    let services = || {
-        tonic_prost_build::configure()
-            .build_client(true)
-            .build_server(true)
-    };
-    services().compile_fds(files.clone())?;
-    // Default methods let the fakes compile when the service gets a new RPC.
-    let with_defaults = out.join("with_defaults");
-    std::fs::create_dir_all(&with_defaults)?;
-    services()
+    tonic_prost_build::configure()
+        // A fake in a test implements only the RPCs that it needs.
         .generate_default_stubs(true)
-        .out_dir(&with_defaults)
+        .codec_path(STREAM_CODEC)
         .compile_fds(files)?;
-    for file in WITH_FAKES {
-        std::fs::copy(with_defaults.join(file), out.join(file))?;
-    }
     for entry in std::fs::read_dir(&out)? {
         let path = entry?.path();
         if path.extension().is_some_and(|ext| ext == "rs") {
             let code = accept_gzip(&std::fs::read_to_string(&path)?)
                 .and_then(|code| pass_unary_messages_as_bytes(&code))
                 .with_context(|| format!("tonic has generated other code in {}", path.display()))?;
-            let code = code.replace(
-                "tonic_prost::ProstCodec",
-                "crate::stream_codec::StreamCodec",
-            );
             std::fs::write(&path, code)?;
         }
     }
@@ -105,19 +80,20 @@ fn accept_gzip(code: &str) -> anyhow::Result<String> {
     Ok(code)
 }
 
-/// Makes unary calls use `src/unary.rs`. In the generated code, each call follows its codec.
+/// Makes unary calls use `src/unary.rs`. In the generated code, each call follows its codec. tonic
+/// has an option for the codec of all RPCs, but none for a kind of RPC or for the call itself.
 fn pass_unary_messages_as_bytes(code: &str) -> anyhow::Result<String> {
-    const PROST: &str = "tonic_prost::ProstCodec::default()";
     const CLIENT: &str = "self.inner.unary(";
     const SERVER: &str = "grpc.unary(method,";
-    let mut parts = code.split(PROST);
+    let codec = format!("{STREAM_CODEC}::default()");
+    let mut parts = code.split(&codec);
     let mut changed = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let call = part
             .replace(CLIENT, "crate::unary::call(&mut self.inner, ")
             .replace(SERVER, "grpc.unary(crate::unary::Method::new(method),");
         changed += if call == part {
-            PROST
+            &codec
         } else {
             "crate::unary::BytesCodec"
         };
@@ -125,7 +101,7 @@ fn pass_unary_messages_as_bytes(code: &str) -> anyhow::Result<String> {
     }
     anyhow::ensure!(
         !changed.contains(CLIENT) && !changed.contains(SERVER),
-        "a unary call does not follow `{PROST}`"
+        "a unary call does not follow `{codec}`"
     );
     Ok(changed)
 }

@@ -7,9 +7,6 @@ use hexcab_e2e::{REPLICATED, reference};
 
 use crate::{assert_no_violations, files, root};
 
-/// Calls that only the last release makes. A server must allow them during the upgrade.
-const OF_LAST_RELEASE: [(&str, &str); 1] = [("gateway", "SaveTracks")];
-
 fn words(text: &str) -> BTreeSet<&str> {
     text.split(|letter: char| !letter.is_alphanumeric())
         .collect()
@@ -36,9 +33,7 @@ fn a_service_may_call_the_rpcs_whose_client_and_request_it_uses() {
                 .unwrap();
             let is_used = names.contains(&*format!("{service}Client"))
                 && names.contains(&*format!("{method}Request"));
-            if (is_used || OF_LAST_RELEASE.contains(&(caller, method)))
-                != may_call(caller, &rpc.path)
-            {
+            if is_used != may_call(caller, &rpc.path) {
                 let remedy = if is_used { "add" } else { "remove" };
                 violations.push(format!(
                     "proto/calls.toml: {remedy} {} for {caller}",

@@ -31,15 +31,6 @@ macro_rules! packages {
 
 packages! { common trip location dispatch pricing payment identity notification gateway }
 
-// Released abilities, which prost does not derive for a message that contains a trip.
-impl Eq for gateway::v1::CommandResult {}
-
-impl std::hash::Hash for gateway::v1::CommandResult {
-    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
-        self.request_id.hash(state);
-    }
-}
-
 /// The encodings of requests that every generated server accepts (`accept_gzip` in build.rs).
 fn accepted_encodings() -> tonic::codec::EnabledCompressionEncodings {
     let mut encodings = tonic::codec::EnabledCompressionEncodings::default();
