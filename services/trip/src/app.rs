@@ -13,8 +13,7 @@ use hexcab_proto::trip::v1::{
     handover_service_server::HandoverServiceServer, link_service_server::LinkServiceServer,
     objection_service_server::ObjectionServiceServer, queue_service_server::QueueServiceServer,
     rating_service_server::RatingServiceServer, report_service_server::ReportServiceServer,
-    track_service_server::TrackServiceServer, trip_search_service_server::TripSearchServiceServer,
-    trip_service_server::TripServiceServer,
+    trip_search_service_server::TripSearchServiceServer, trip_service_server::TripServiceServer,
 };
 
 use crate::{
@@ -24,7 +23,7 @@ use crate::{
     grpc::{
         TripApi, blocks::BlockApi, bookings::BookingApi, handovers::HandoverApi, links::LinkApi,
         objections::ObjectionApi, queues::QueueApi, ratings::RatingApi, report::ReportApi,
-        tracks::TrackApi, trip_search::TripSearchApi,
+        trip_search::TripSearchApi,
     },
     months,
     store::TripStore,
@@ -107,7 +106,6 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     )
     .quiet("SaveFairShares")
     .quiet("SaveQueues")
-    .quiet("SaveTracks")
     .add(TripServiceServer::new(TripApi::new(
         trips.clone(),
         quotes.clone(),
@@ -125,10 +123,6 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     )))
     .add(ObjectionServiceServer::new(ObjectionApi::new(
         trips.clone(),
-    )))
-    .add(TrackServiceServer::new(TrackApi::start(
-        trips.clone(),
-        &tasks,
     )))
     .add(LinkServiceServer::new(LinkApi::new(trips.clone())))
     .add(HandoverServiceServer::new(HandoverApi::new(trips.clone())))

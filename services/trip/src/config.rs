@@ -8,7 +8,7 @@ use hexcab_pg::PgConfig;
 use hexcab_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 
-use crate::store::postgres::CACHED_TRIPS;
+use crate::store::CACHED_TRIPS;
 
 /// The settings of the trip service.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -1,58 +1,48 @@
 //! The rules of a trip as pure functions, without I/O, clock or randomness. The caller passes the
 //! time and new ids.
 //!
-//! - [`trip`] is the trip, and how an event changes it ([`Trip::apply`]); [`state`] has its states
-//!   and their data. [`order`] has what the rider ordered, and begins a trip.
-//! - [`decide`](mod@decide) is the table of states and commands: it returns an event or a refusal.
-//!   [`command`], [`event`] and [`refusal`] list them, and import none of the rules below.
-//! - [`deadline`](mod@deadline) says until when a trip may stay in its state, and which command
-//!   follows.
+//! - `trip` is the trip, and how an event changes it ([`Trip::apply`]); `state` has its states and
+//!   their data. [`order`] has what the rider ordered, and begins a trip.
+//! - [`decide`] is the table of states and commands: it returns an event or a refusal. `command`,
+//!   `event` and `refusal` list them, and import none of the rules below. `submission` adds the
+//!   evidence and the time of the driver's tap to a command.
+//! - [`deadline`] says until when a trip may stay in its state, and which command follows.
 //! - `offer`, `ride`, `waiting`, `destination`, `unfinished` and `cancellation` have one rule each.
-//!   `settlement`, [`meter`] and `tax` compute what a ride costs, and `evidence` what the
+//!   `settlement`, `meter` and `tax` compute what a ride costs, and `evidence` what the
 //!   driver's positions change about it.
 //! - `edit` applies an operator's correction of the order, and `unrecorded` records a ride whose
-//!   steps did not arrive in time. `stops` follows the car from stop to stop. [`course`] is what
-//!   these rules remember. `doubt` restrains them for a trip that comes from a backup.
+//!   steps did not arrive in time. `stops` follows the car from stop to stop. `doubt` restrains
+//!   these rules for a trip that comes from a backup.
 //! - [`booked`] has the rules of trips that are booked ahead.
 //! - [`reassignment`] gives a trip to another driver or fleet.
 //! - [`records`] has the rules for links, objections, the search and erasure.
 
-pub mod command;
-pub mod course;
-pub mod deadline;
-pub mod decide;
-pub mod event;
-pub mod meter;
-pub mod refusal;
-pub mod state;
-mod tap;
-pub(crate) mod tax;
-pub mod trip;
-
-pub(crate) mod booked;
+pub mod booked;
 mod cancellation;
+mod command;
+mod deadline;
+mod decide;
 mod destination;
 mod doubt;
 mod edit;
+mod event;
 mod evidence;
+pub(crate) mod meter;
 mod offer;
-pub(crate) mod order;
-pub(crate) mod reassignment;
-pub(crate) mod records;
+pub mod order;
+pub mod reassignment;
+pub mod records;
+mod refusal;
 mod ride;
 mod settlement;
+mod state;
 mod stops;
+mod submission;
+pub(crate) mod tax;
+mod trip;
 mod unfinished;
 mod unrecorded;
 mod waiting;
-
-// Released paths.
-pub use crate::domain::{
-    booked::{booking, call},
-    order::{street, trip_limit},
-    reassignment::{assignment, exchange, handover},
-    records::{erasure, link, objection, search_text},
-};
 
 use std::collections::BTreeMap;
 
@@ -60,12 +50,14 @@ use chrono::TimeDelta;
 use hexcab_types::{BasisPoints, CityId, Money, ProductId, Timestamp};
 
 pub use command::{
-    Assignment, Canceller, Command, CurrentDriver, Deadline, Edit, EnteredExtra, NewDestination,
-    NewOffer, NewPromise, NewTime, OfferRef, RiderReason, Settle, Settlement, Takeover,
+    Acceptor, Assignment, Canceller, Command, CurrentDriver, Deadline, Edit, EnteredExtra,
+    NewDestination, NewOffer, NewPromise, NewTime, OfferRef, RiderReason, Settle, Settlement,
+    Takeover,
 };
-pub use course::Course;
 pub use deadline::{deadline, due_command};
 pub use decide::decide;
+pub(crate) use doubt::Doubt;
+pub(crate) use edit::card::CardEdit;
 pub use event::{
     Actor, Edited, EditedPart, Event, Exchanged, FormerDriver, Intervention, Moved, PromiseEnd,
     Redirected, ReleasedBy, Settled,
@@ -80,10 +72,11 @@ pub use refusal::{Refusal, RefusalKind};
 pub use settlement::ExtraRule;
 pub use state::{
     Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Completion, Exclusion,
-    ExclusionReason, Extra, Offer, Progress, Promise, Ride, State,
+    ExclusionReason, Extra, Offer, Progress, Promise, Ride, State, StopVisit,
 };
+pub use submission::Submission;
 pub use tax::tax_in_fee;
-pub use trip::Trip;
+pub use trip::{Commission, Trip};
 
 /// An acceptance still counts for this long after the offer's deadline, so that a driver who
 /// answered in time does not lose the trip to network latency. The database has the same limit

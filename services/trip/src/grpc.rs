@@ -1,17 +1,16 @@
 //! The gRPC service. Each method makes a command of the request, executes it and returns the trip.
 
-pub mod blocks;
-pub mod bookings;
-pub mod handovers;
+pub(crate) mod blocks;
+pub(crate) mod bookings;
+pub(crate) mod handovers;
 pub mod links;
-pub mod objections;
+pub(crate) mod objections;
 mod parse;
-pub mod queues;
-pub mod ratings;
+pub(crate) mod queues;
+pub(crate) mod ratings;
 pub mod report;
-pub mod tracks;
 mod trip_limit;
-pub mod trip_search;
+pub(crate) mod trip_search;
 
 use hexcab_chassis::token::Verifier;
 use hexcab_proto::{
@@ -23,13 +22,13 @@ use prost::Message as _;
 use tonic::{Request, Response, Status};
 
 use crate::{
-    domain::{Assignment, Command, Intervention, NewPromise, PromiseEnd, Refusal},
+    domain::{Assignment, Command, Intervention, NewPromise, PromiseEnd, Refusal, Submission},
     status,
     store::{CommandResult, ExchangeResult, ExecuteError, TripStore},
-    wire,
+    wire::{self, evidence::submission},
 };
 
-pub struct TripApi {
+pub(crate) struct TripApi {
     trips: TripStore,
     quotes: Verifier,
 }
@@ -94,10 +93,10 @@ macro_rules! execute {
     ($self:ident, $request:ident, $rpc:literal, $response:ident, $command:expr) => {{
         let $request = $request.into_inner();
         let key = request_key($rpc, &$request.request_id, &$request)?;
-        let command = $command;
+        let submitted: Submission = $command.into();
         let trip = parse::trip(&$request.name)?;
-        log_operator(trip, command.without_evidence());
-        let answered = $self.trips.execute(key, trip, command).await?;
+        log_operator(trip, &submitted.command);
+        let answered = $self.trips.execute(key, trip, submitted).await?;
         Ok(Response::new(proto::$response {
             trip: answer(&answered)?,
         }))
@@ -115,7 +114,7 @@ macro_rules! execute_with_evidence {
             $request,
             $rpc,
             $response,
-            wire::evidence::with_evidence($command, evidence)?
+            submission($command, evidence, None)?
         )
     }};
 }
@@ -166,10 +165,8 @@ impl TripService for TripApi {
         &self,
         request: Request<proto::ListTripsRequest>,
     ) -> Result<Response<proto::ListTripsResponse>, Status> {
-        let request = request.into_inner();
-        let booked_by = hexcab_proto::convert::optional_name(&request.booked_by, "booked_by")?;
-        let filter = parse::list_trips(request)?;
-        let (trips, next) = self.trips.list_booked_by(&filter, booked_by).await?;
+        let filter = parse::list_trips(request.into_inner())?;
+        let (trips, next) = self.trips.list(&filter).await?;
         Ok(Response::new(proto::ListTripsResponse {
             trips: trips.iter().map(proto::Trip::from).collect(),
             next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
@@ -259,7 +256,7 @@ impl TripService for TripApi {
                 position: point(request.position, "position")?,
                 accuracy_m: request.accuracy_m,
             };
-            wire::evidence::with_tap(command, tap_time)?
+            submission(command, None, tap_time)?
         })
     }
 
@@ -274,7 +271,7 @@ impl TripService for TripApi {
                 driver: name(&request.driver, "driver")?,
                 code: parse::start_code(&request.start_code)?,
             };
-            wire::evidence::with_tap(wire::evidence::with_evidence(command, evidence)?, tap_time)?
+            submission(command, evidence, tap_time)?
         })
     }
 
@@ -346,17 +343,13 @@ impl TripService for TripApi {
             .position
             .map(|at| point(Some(at), "position"))
             .transpose()?;
-        let driver = name(&request.driver, "driver")?;
-        let settlement = parse::driver_settlement(&request)?;
-        let command = if request.is_unpaid {
-            Command::CompleteUnpaid { driver, settlement }
-        } else {
-            Command::Complete { driver, settlement }
+        let command = Command::Complete {
+            driver: name(&request.driver, "driver")?,
+            settlement: parse::driver_settlement(&request)?,
         };
-        let command = wire::evidence::with_evidence(command, request.evidence)?;
-        let command = wire::evidence::with_tap(command, request.tap_time)?;
+        let submitted = submission(command, request.evidence, request.tap_time)?;
         let trip = parse::trip(&request.name)?;
-        let answered = self.trips.execute(key, trip, command).await?;
+        let answered = self.trips.execute(key, trip, submitted).await?;
         Ok(Response::new(proto::CompleteTripResponse {
             trip: answer(&answered)?,
         }))

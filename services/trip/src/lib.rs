@@ -3,15 +3,15 @@
 //!
 //! In reading order:
 //! - [`config`] has the settings, and [`app`] connects the parts.
-//! - [`grpc`] turns a request into a command and the result into a response; [`status`] maps errors
+//! - [`grpc`] turns a request into a command and the result into a response; `status` maps errors
 //!   to `tonic::Status`.
 //! - [`domain`] has trips, commands, events and refusals, and decides which command is allowed.
 //! - [`store`] saves trips in Postgres, one SERIALIZABLE transaction for each command.
 //! - [`events`] encodes the events of topic `hexcab.trip.v1` and handles those of payment and
 //!   identity; [`wire`] converts trips to protos.
-//! - [`erasure`] removes personal data from the trips of an erased account.
+//! - `erasure` removes personal data from the trips of an erased account.
 //! - [`sweeper`] executes the commands of deadlines that have passed.
-//! - [`months`] moves trips that have ended into tables by month.
+//! - `months` moves trips that have ended into tables by month.
 //! - [`city_rules`] has the rules of the cities, which follow their files.
 //! - [`text_offers`] gives drivers without the app more time for their offers.
 //!
@@ -23,11 +23,11 @@ pub mod app;
 pub mod city_rules;
 pub mod config;
 pub mod domain;
-pub mod erasure;
+mod erasure;
 pub mod events;
 pub mod grpc;
-pub mod months;
-pub mod status;
+mod months;
+mod status;
 pub mod store;
 pub mod sweeper;
 pub mod text_offers;

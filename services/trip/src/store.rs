@@ -1,4 +1,4 @@
-//! Stores trips in Postgres. [`postgres::TripStore`] is the only implementation.
+//! Stores trips in Postgres. [`TripStore`] is the only implementation.
 //!
 //! - A command is one SERIALIZABLE transaction: the state, the event, the outbox row and the result
 //!   are committed together (I7). It takes one round trip if the trip is cached
@@ -24,8 +24,6 @@
 //! - The domain sees one trip only. Postgres detects conflicts between trips, for example a second
 //!   trip of the same rider, and the store returns them as a [`Refusal`].
 
-pub mod postgres;
-
 mod assignment;
 mod booking;
 mod command_batch;
@@ -35,6 +33,7 @@ mod guards;
 pub mod handovers;
 mod metrics;
 mod overdue_ride;
+mod postgres;
 mod queries;
 mod records;
 mod requests;
@@ -51,12 +50,13 @@ mod trip_limit;
 use std::sync::Arc;
 
 use hexcab_pg::{PgError, PgFailure};
-use hexcab_types::{CityId, DriverId, Page, RiderId, TripId, id::FleetId};
+use hexcab_types::{CityId, DriverId, OperatorId, Page, RiderId, TripId, id::FleetId};
 
 use crate::domain::{Event, Refusal, Trip};
 
 pub use booking::bookings::BookingFilter;
 pub(crate) use booking::changes::{BookingAction, BookingChange};
+pub(crate) use postgres::CACHED_TRIPS;
 pub use postgres::TripStore;
 pub use queries::report::{Figures, ReportFilter};
 pub use queries::trip_records::TripRecord;
@@ -166,6 +166,8 @@ pub struct TripFilter {
     pub driver: Option<DriverId>,
     /// Only trips that this fleet may see.
     pub fleet: Option<FleetId>,
+    /// Only trips that this operator has booked.
+    pub booked_by: Option<OperatorId>,
     /// Only this trip.
     pub trip: Option<TripId>,
     /// Only trips in one of these states. An empty list selects all states.

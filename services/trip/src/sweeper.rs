@@ -11,6 +11,7 @@
 
 use std::{collections::HashMap, time::Duration};
 
+use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use hexcab_chassis::{Clock, crash};
 use hexcab_types::TripId;
 use tokio::time::Instant;
@@ -28,7 +29,10 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of trips in one sweep.
 const BATCH_MAX: u32 = 64;
 /// The delay before a failed trip is retried, by the machine's clock. It doubles with each failure.
-const BACKOFF_MIN: Duration = Duration::from_millis(100);
+const BACKOFF: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_millis(100))
+    .with_max_delay(BACKOFF_MAX)
+    .without_max_times();
 /// The maximum delay. A trip that does not fail again within this time after its last delay starts
 /// with the minimum again.
 const BACKOFF_MAX: Duration = Duration::from_secs(30);
@@ -53,17 +57,16 @@ enum Attempt {
     Failed,
 }
 
-/// The delay of a trip that failed or waits.
-#[derive(Debug, Clone, Copy)]
-struct Backoff {
+/// A trip that failed or waits.
+struct Delayed {
     until: Instant,
-    delay: Duration,
+    delays: ExponentialBackoff,
 }
 
 /// Finds trips that are due, and delays those that fail.
 pub struct Sweeper {
     trips: TripStore,
-    backoffs: HashMap<TripId, Backoff>,
+    delayed: HashMap<TripId, Delayed>,
 }
 
 /// Sweeps until shutdown. Failures are logged and retried.
@@ -102,7 +105,7 @@ impl Sweeper {
     pub fn new(trips: TripStore) -> Self {
         Self {
             trips,
-            backoffs: HashMap::new(),
+            delayed: HashMap::new(),
         }
     }
 
@@ -112,13 +115,13 @@ impl Sweeper {
     /// Returns an error if the query for due trips fails. If a single trip fails, it is logged and
     /// delayed.
     pub async fn sweep(&mut self, now: Instant) -> Result<SweepResult, ExecuteError> {
-        self.backoffs
-            .retain(|_, backoff| backoff.until + BACKOFF_MAX > now);
+        self.delayed
+            .retain(|_, delayed| delayed.until + BACKOFF_MAX > now);
         // The query leaves them out. They are the longest overdue, and would fill every batch.
         let waiting: Vec<TripId> = self
-            .backoffs
+            .delayed
             .iter()
-            .filter(|(_, backoff)| backoff.until > now)
+            .filter(|(_, delayed)| delayed.until > now)
             .map(|(trip, _)| *trip)
             .collect();
         let due = self.trips.due(BATCH_MAX, &waiting).await?;
@@ -128,7 +131,7 @@ impl Sweeper {
             match execute_deadline(&self.trips, due_trip).await {
                 Attempt::Executed => {
                     crash::point("trip.sweep.carried_out");
-                    self.backoffs.remove(&due_trip.trip);
+                    self.delayed.remove(&due_trip.trip);
                     executed += 1;
                 }
                 Attempt::Waits => self.back_off(due_trip.trip, now, WAIT_MAX),
@@ -142,10 +145,12 @@ impl Sweeper {
     }
 
     fn back_off(&mut self, trip: TripId, now: Instant, delay_max: Duration) {
-        let before = self.backoffs.get(&trip).map(|backoff| backoff.delay);
-        let delay = before.map_or(BACKOFF_MIN, |delay| (delay * 2).min(delay_max));
-        let until = now + delay;
-        self.backoffs.insert(trip, Backoff { until, delay });
+        let delayed = self.delayed.entry(trip).or_insert_with(|| Delayed {
+            until: now,
+            delays: BACKOFF.build(),
+        });
+        let delay = delayed.delays.next().unwrap_or(delay_max);
+        delayed.until = now + delay.min(delay_max);
     }
 }
 

@@ -11,7 +11,7 @@ use chrono::TimeDelta;
 use hexcab_types::DriverId;
 use parking_lot::RwLock;
 
-pub use self::reload::{run, start};
+pub(crate) use self::reload::start;
 use crate::domain::{Command, Rules};
 
 /// How often the drivers are read from the database, by the machine's clock.

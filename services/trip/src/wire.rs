@@ -11,9 +11,9 @@ use hexcab_types::{
 use prost::Message as _;
 
 use crate::domain::{
-    Actor, Booking, Cancellation, CancelledBy, Completion, Event, Exchanged, Exclusion,
+    Actor, Booking, Cancellation, CancelledBy, Commission, Completion, Event, Exchanged, Exclusion,
     ExclusionReason, Intervention, Offer, PaymentMethod, PromiseEnd, ReleasedBy, State, Trip,
-    booked::booking, reassignment::handover::Commission,
+    booked::booking,
 };
 
 impl From<&Trip> for proto::Trip {
@@ -48,10 +48,7 @@ impl From<&Trip> for proto::Trip {
                 .map(|terms| terms.per_minute)
                 .filter(|price| price.minor > 0 && order.meter.is_none())
                 .map(Money::into),
-            unpaid: trip
-                .course
-                .unpaid_minor
-                .map(|minor| Money::new(minor, order.fare.currency).into()),
+            unpaid: trip.unpaid().map(Money::into),
             has_no_destination: order.journey.has_no_destination,
             passenger_count: order.journey.passenger_count.into(),
             luggage_count: order.journey.luggage_count.into(),
@@ -301,7 +298,7 @@ fn event_body(event: &Event) -> proto::trip_event::Event {
             let (former_state, _) = edit::former(before, ride.arrival.acceptance.driver);
             Proto::Completed(proto::TripCompleted { former_state })
         }
-        Event::StopReached { index } => Proto::StopReached(proto::StopReached {
+        Event::StopReached { index, .. } => Proto::StopReached(proto::StopReached {
             index: *index as i32,
         }),
         Event::StopLeft { index, .. } => Proto::StopLeft(proto::StopLeft {

@@ -7,7 +7,7 @@ use crate::{
     plan::ExchangePlan,
     row::{Row, quote_for_another_pickup},
     service::domain::{
-        Canceller, Command, Edit, Intervention, NewOffer, OfferRef, RiderReason, Settle,
+        Actor, Canceller, Command, Edit, Intervention, NewOffer, OfferRef, RiderReason, Settle,
         Settlement, State, Trip, deadline,
     },
 };
@@ -229,20 +229,13 @@ impl Message {
                 driver: id_of(driver),
             },
             Self::Complete {
-                driver,
-                is_paid: true,
-                ..
+                driver, is_paid, ..
             } => Command::Complete {
                 driver: id_of(driver),
-                settlement: Settlement::default(),
-            },
-            Self::Complete {
-                driver,
-                is_paid: false,
-                ..
-            } => Command::CompleteUnpaid {
-                driver: id_of(driver),
-                settlement: Settlement::default(),
+                settlement: Settlement {
+                    is_unpaid: !is_paid,
+                    ..Settlement::default()
+                },
             },
             Self::Cancel { .. } => Command::Cancel(Canceller::Rider {
                 rider: trip.order.rider,
@@ -259,7 +252,10 @@ impl Message {
             } => Command::Edit(Box::new(Edit {
                 quote: moves_pickup.then(|| quote_for_another_pickup(trip)),
                 note: Some(Some(String::from("ring twice"))),
-                ..Edit::new(OperatorId::from(Uuid::from_u128(0xf000)), version)
+                ..Edit::new(
+                    Actor::Operator(OperatorId::from(Uuid::from_u128(0xf000))),
+                    version,
+                )
             })),
             Self::Settle { driver, .. } => {
                 let by = Intervention {

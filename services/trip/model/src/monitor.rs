@@ -230,7 +230,7 @@ impl Monitor {
                 self.expect(I5, was_driven);
                 self.expect(
                     I3,
-                    unpaid.is_some() == matches!(command, Command::CompleteUnpaid { .. }),
+                    unpaid.is_some() == matches!(command, Command::Complete { settlement, .. } if settlement.is_unpaid),
                 );
                 self.expect(I5, *command != Command::CloseRide || self.is_late());
                 self.end_trip(Refusal::TripCompleted);

@@ -6,7 +6,7 @@ use uuid::Uuid;
 use crate::{
     messages::{id_of, number_of},
     row::Row,
-    service::domain::{Exchange, ExchangeLeg, State, exchange},
+    service::domain::{Exchange, ExchangeLeg, State, reassignment::exchange},
 };
 
 const TRIPS_MAX: usize = 2;

@@ -13,8 +13,8 @@ use uuid::Uuid;
 use crate::service::domain::{
     ACCEPTANCE_GRACE, Acceptance, Arrival, Command, Edit, Event, Exchange, ExchangeRules,
     Exclusion, ExclusionReason, NewTrip, OfferRef, PaymentMethod, Places, Refusal, Ride, Rules,
-    StartCode, StartCodeRule, State, Takeover, Trip, TripLimit, TripLimits, decide, exchange,
-    request,
+    StartCode, StartCodeRule, State, Takeover, Trip, TripLimit, TripLimits, decide,
+    reassignment::exchange, request,
 };
 
 /// A mistake that the service could make.
@@ -367,7 +367,7 @@ impl Row {
         Digest {
             offer_number: trip.offer_number,
             excluded: trip.excluded.iter().map(excluded).collect(),
-            unassigned: trip.course.unassigned_driver,
+            unassigned: trip.unassigned_driver,
             search: ticks_until(trip.request_expires_at),
             offer,
             driver: progress

@@ -1,8 +1,8 @@
 //! The rules of trips that are booked ahead, until their search begins.
 
 pub mod booking;
-pub mod call;
+pub(crate) mod call;
 pub(super) mod new_time;
 pub(crate) mod overdue;
 pub(super) mod schedule;
-pub mod unconfirmed;
+pub(super) mod unconfirmed;

@@ -8,7 +8,7 @@ use hexcab_types::{Money, OperatorId, Timestamp, TripId};
 
 use super::{
     Acceptance, Arrival, Cancellation, CancelledBy, Canceller, Event, Progress, Refusal,
-    RiderReason, Rules, State, Trip, booked::overdue, reassignment::exchange, waiting,
+    RiderReason, Rules, Trip, booked::overdue, reassignment::exchange, waiting,
 };
 
 /// Cancels the trip before the ride starts.
@@ -125,21 +125,13 @@ pub(super) fn without_fee(trip: &Trip, by: CancelledBy) -> Event {
 }
 
 fn cancelled(trip: &Trip, cancellation: Cancellation) -> Event {
-    let offered_driver = match &trip.state {
-        State::Offered(open) => Some(open.driver),
-        State::Scheduled(booking) => booking.promise.as_ref().map(|promise| promise.driver),
-        State::Requested
-        | State::EnRoute(_)
-        | State::Arrived(_)
-        | State::InProgress(_)
-        | State::Completed { .. }
-        | State::Cancelled { .. }
-        | State::Expired { .. } => None,
-    };
     Event::Cancelled {
         cancellation,
         progress: trip.state.progress(),
-        offered_driver,
+        offered_driver: trip
+            .state
+            .expected_driver()
+            .filter(|_| trip.driver().is_none()),
         evidence: None,
     }
 }

@@ -6,10 +6,7 @@ use hexcab_types::{
     id::{FleetId, HandoverId},
 };
 
-use super::{Evidence, Intervention, Passenger, PaymentMethod, Place, PromiseEnd, StartCode};
-
-// Released paths.
-pub use super::Actor;
+use super::{Actor, Intervention, Passenger, PaymentMethod, Place, PromiseEnd, StartCode};
 
 /// A command to one trip. It includes who sends it, because the decision depends on that.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -126,11 +123,6 @@ pub enum Command {
         operator: OperatorId,
         method: PaymentMethod,
     },
-    /// A command that can cost the rider money, with what the driver's positions show.
-    WithEvidence {
-        command: Box<Command>,
-        evidence: Evidence,
-    },
     /// An operator corrects the order before the ride starts.
     Edit(Box<Edit>),
     /// An operator has booked another trip instead, before the ride starts.
@@ -145,16 +137,6 @@ pub enum Command {
     /// The driver who accepted this offer has not set out, and does not answer.
     ReleaseAbsent {
         offer_number: i32,
-    },
-    /// A driver's arrival, start or completion, with the time at which they tapped it.
-    Tapped {
-        command: Box<Command>,
-        at: Timestamp,
-    },
-    /// The driver completes a ride whose passenger has not paid in the car.
-    CompleteUnpaid {
-        driver: DriverId,
-        settlement: Settlement,
     },
     /// An operator records that the trip was driven, in any open state.
     Settle(Box<Settle>),
@@ -172,14 +154,6 @@ pub enum Command {
 }
 
 impl Command {
-    pub const fn without_evidence(&self) -> &Self {
-        if let Self::WithEvidence { command, .. } | Self::Tapped { command, .. } = self {
-            command.without_evidence()
-        } else {
-            self
-        }
-    }
-
     /// The rider who sends the command, if one does.
     pub fn rider(&self) -> Option<RiderId> {
         if let Self::Cancel(Canceller::Rider { rider, .. }) | Self::Call(Actor::Rider(rider)) = self
@@ -189,8 +163,10 @@ impl Command {
             && let Actor::Rider(rider) = new.by
         {
             Some(rider)
-        } else if let Self::Edit(edit) = self {
-            edit.rider
+        } else if let Self::Edit(edit) = self
+            && let Actor::Rider(rider) = edit.by
+        {
+            Some(rider)
         } else {
             None
         }
@@ -237,11 +213,9 @@ impl Command {
             Self::ReleaseAbsent { .. } => "release absent",
             Self::NoteOverdue => "note overdue",
             Self::NoteRestore => "note restore",
-            Self::CompleteUnpaid { .. } => "complete unpaid",
             Self::Settle(_) => "settle",
             Self::ReachStop { .. } => "reach stop",
             Self::LeaveStop { .. } => "leave stop",
-            Self::WithEvidence { command, .. } | Self::Tapped { command, .. } => command.name(),
         }
     }
 }
@@ -346,12 +320,12 @@ pub struct NewDestination {
     pub place: Option<Place>,
 }
 
-/// An operator's changes to an order. `None` keeps a part, and `Some(None)` removes it.
+/// Changes to an order. `None` keeps a part, and `Some(None)` removes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Edit {
-    pub operator: OperatorId,
-    /// The version of the trip that the operator has seen.
+    /// An operator, or the rider who corrects their pickup.
+    pub by: Actor,
+    /// The version of the trip that they have seen.
     pub version: i64,
     /// The quote for the whole corrected ride. The caller has verified its signature.
     pub quote: Option<QuoteClaims>,
@@ -367,21 +341,17 @@ pub struct Edit {
     pub payment_method: Option<PaymentMethod>,
     pub card: Option<CardId>,
     pub billing: Option<Billing>,
-    /// Whether payment can release a hold. Otherwise a card that has one stays.
-    pub releases_hold: bool,
-    /// The rider who corrects their pickup. `operator` is then nil.
-    pub(crate) rider: Option<RiderId>,
     /// The store sets it if the corrected ride overlaps another one of the promised driver.
-    pub(crate) ends_promise: bool,
+    pub ends_promise: bool,
     /// The store sets it from the rider's second trip on, so that they get one message for a series.
-    pub(crate) is_further_trip: bool,
+    pub is_further_trip: bool,
 }
 
 impl Edit {
     /// An edit that changes nothing.
-    pub const fn new(operator: OperatorId, version: i64) -> Self {
+    pub const fn new(by: Actor, version: i64) -> Self {
         Self {
-            operator,
+            by,
             version,
             quote: None,
             is_for_now: false,
@@ -394,8 +364,6 @@ impl Edit {
             payment_method: None,
             card: None,
             billing: None,
-            releases_hold: false,
-            rider: None,
             ends_promise: false,
             is_further_trip: false,
         }
@@ -404,7 +372,6 @@ impl Edit {
 
 /// What an operator knows of a ride. What is `None` is as the trip has it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Settle {
     pub by: Intervention,
     pub driver: Option<DriverId>,
@@ -443,6 +410,8 @@ pub struct Settlement {
     pub extras: Vec<EnteredExtra>,
     /// How the passenger has paid in the car.
     pub paid_with: Option<PaymentMethod>,
+    /// Whether the passenger has left without paying in the car.
+    pub is_unpaid: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,12 +6,9 @@
 use hexcab_types::Timestamp;
 
 use super::{
-    ACCEPTANCE_GRACE, Arrival, Command, State, Trip,
+    ACCEPTANCE_GRACE, Arrival, Command, Deadline, State, Trip,
     booked::{booking, overdue},
 };
-
-// Released paths.
-pub use super::Deadline;
 
 /// Returns the deadline of a trip, or `None` if the trip has ended.
 pub fn deadline(trip: &Trip) -> Option<Deadline> {

@@ -15,26 +15,35 @@ use hexcab_cities::absence;
 use hexcab_types::Timestamp;
 
 use super::{
-    Arrival, Booking, Canceller, Command, Event, Refusal, Ride, Rules, State, Trip,
+    Arrival, Booking, Canceller, Command, Event, Refusal, Ride, Rules, State, Submission, Trip,
     booked::{booking, call, new_time, overdue, schedule, unconfirmed},
     cancellation, destination, doubt, edit, evidence, offer,
     order::search,
     reassignment::{assignment, exchange, handover, release},
-    ride, stops, tap, unfinished, unrecorded, waiting,
+    ride, stops, unfinished, unrecorded, waiting,
 };
 
 /// Decides what the command does to the trip at this time.
 ///
 /// # Errors
 /// Returns the reason if the command is refused.
-pub fn decide(
+pub fn decide<'a>(
     trip: &Trip,
-    command: &Command,
+    submission: impl Into<Submission<&'a Command>>,
     rules: &Rules,
     now: Timestamp,
 ) -> Result<Event, Refusal> {
-    let event = decide_by_state(trip, command, rules, now)?;
-    Ok(doubt::restrain(trip, command, event, now))
+    let submission = submission.into();
+    let at = submission.decision_time(trip, now);
+    if let Some((driver, code)) = unrecorded::start_from_dead_spot(trip, submission, now) {
+        return unrecorded::start(trip, driver, code, rules, at);
+    }
+    let event = decide_by_state(trip, submission.command, rules, at)?;
+    let event = doubt::restrain(trip, submission.command, event, at);
+    match submission.evidence {
+        Some(evidence) => evidence::weigh(trip, event, evidence, rules, at),
+        None => Ok(event),
+    }
 }
 
 fn decide_by_state(
@@ -45,11 +54,11 @@ fn decide_by_state(
 ) -> Result<Event, Refusal> {
     use Command::{
         Accept, Activate, Arrive, Assign, Call, Cancel, ChangeDestination, CloseRide, Complete,
-        CompleteUnpaid, ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer,
-        ExpireRequest, ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver,
-        LeaveStop, Move, NoShow, NoteOverdue, NoteRestore, NoteUnconfirmedHold, Offer, OrderAgain,
-        PayInCar, PickupTimeout, Promise, ReachStop, Reassign, Release, ReleaseAbsent, Remind,
-        Replace, Settle, Start, Tapped, WithEvidence, Withdraw,
+        ConfirmPromise, Decline, Edit, EndPromise, Exchange, ExpireOffer, ExpireRequest,
+        ForceComplete, ForceEnd, ForceStart, GiveUpCall, HandOver, KeepDriver, LeaveStop, Move,
+        NoShow, NoteOverdue, NoteRestore, NoteUnconfirmedHold, Offer, OrderAgain, PayInCar,
+        PickupTimeout, Promise, ReachStop, Reassign, Release, ReleaseAbsent, Remind, Replace,
+        Settle, Start, Withdraw,
     };
     use State::{
         Arrived, Cancelled, Completed, EnRoute, Expired, InProgress, Offered, Requested, Scheduled,
@@ -63,29 +72,6 @@ fn decide_by_state(
         return Err(Refusal::NotYourTrip);
     }
     match (&trip.state, command) {
-        (Requested | Offered(_), Tapped { command, at })
-            if let Some((driver, code)) =
-                unrecorded::start_from_dead_spot(trip, command, *at, now) =>
-        {
-            unrecorded::start(
-                trip,
-                driver,
-                code,
-                rules,
-                tap::decision_time(trip, command, *at, now),
-            )
-        }
-        (_, Tapped { command, at }) => decide(
-            trip,
-            command,
-            rules,
-            tap::decision_time(trip, command, *at, now),
-        ),
-        (_, WithEvidence { command, evidence }) => {
-            let event = decide(trip, command, rules, now)?;
-            evidence::weigh(trip, event, *evidence, rules, now)
-        }
-
         (
             Requested | Offered(_),
             Start {
@@ -151,7 +137,6 @@ fn decide_by_state(
             Arrive { driver, .. }
             | Start { driver, .. }
             | Complete { driver, .. }
-            | CompleteUnpaid { driver, .. }
             | NoShow { driver }
             | Release { driver },
         ) => Err(release::refusal_without_trip(trip, *driver)),
@@ -168,7 +153,6 @@ fn decide_by_state(
             Arrive { driver, .. }
             | Start { driver, .. }
             | Complete { driver, .. }
-            | CompleteUnpaid { driver, .. }
             | NoShow { driver }
             | Release { driver },
         ) => Err(offer::refusal_before_acceptance(trip, open, *driver)),
@@ -230,9 +214,12 @@ fn decide_by_state(
             *driver,
             Refusal::NotArrived,
         )),
-        (EnRoute(acceptance), Complete { driver, .. } | CompleteUnpaid { driver, .. }) => Err(
-            ride::refusal_for(trip, acceptance, *driver, Refusal::NotStarted),
-        ),
+        (EnRoute(acceptance), Complete { driver, .. }) => Err(ride::refusal_for(
+            trip,
+            acceptance,
+            *driver,
+            Refusal::NotStarted,
+        )),
         (EnRoute(acceptance), Release { driver }) => {
             release::give_back(trip, acceptance, *driver, rules, now)
         }
@@ -266,9 +253,12 @@ fn decide_by_state(
             release::check_driver(trip, &arrival.acceptance, *driver)?;
             waiting::no_show(trip, arrival, rules, now)
         }
-        (Arrived(arrival), Complete { driver, .. } | CompleteUnpaid { driver, .. }) => Err(
-            ride::refusal_for(trip, &arrival.acceptance, *driver, Refusal::NotStarted),
-        ),
+        (Arrived(arrival), Complete { driver, .. }) => Err(ride::refusal_for(
+            trip,
+            &arrival.acceptance,
+            *driver,
+            Refusal::NotStarted,
+        )),
         (Arrived(arrival), Release { driver }) => {
             release::give_back(trip, &arrival.acceptance, *driver, rules, now)
         }
@@ -300,11 +290,8 @@ fn decide_by_state(
                 settlement,
             },
         ) => unfinished::by_operator(trip, ride, *operator, note, settlement, rules),
-        (InProgress(ride), CompleteUnpaid { driver, settlement }) => {
-            ride::complete_unpaid(trip, ride, *driver, settlement, rules)
-        }
         (InProgress(ride), ReachStop { driver, index }) => {
-            stops::reach(trip, ride, *driver, *index)
+            stops::reach(trip, ride, *driver, *index, now)
         }
         (
             InProgress(ride),
@@ -429,7 +416,6 @@ fn decide_by_state(
             | Replace { .. }
             | NoteOverdue
             | NoteRestore
-            | CompleteUnpaid { .. }
             | Settle(_)
             | ReachStop { .. }
             | LeaveStop { .. }

@@ -25,7 +25,7 @@ pub fn change(
     let quote = &new.quote;
     check_quote(before, quote, now)?;
     // The car has reached a stop since the price was asked for, and the quote leaves it out.
-    let reached = trip.course.stop_visits.len();
+    let reached = trip.stop_visits().len();
     if !quote
         .journey
         .stops

@@ -14,7 +14,7 @@ use super::{
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-pub(crate) enum Doubt {
+pub enum Doubt {
     /// Its pickup time was still ahead, so it gets its car.
     MayBeCancelled,
     MayBeDriven,
@@ -22,11 +22,11 @@ pub(crate) enum Doubt {
 
 impl Trip {
     pub const fn is_in_doubt(&self) -> bool {
-        self.course.doubt.is_some()
+        self.doubt.is_some()
     }
 
     pub(super) fn may_be_driven(&self) -> bool {
-        self.course.doubt == Some(Doubt::MayBeDriven)
+        self.doubt == Some(Doubt::MayBeDriven)
     }
 
     /// Whether a search would send a car to a rider who may have been driven. Such a trip is

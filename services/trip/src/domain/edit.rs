@@ -4,6 +4,7 @@
 //! [`order`] makes the corrected order. This module decides what becomes of the search and of the
 //! driver. A driver who loses the trip has done nothing wrong, so they are not excluded (I8).
 
+pub mod card;
 mod order;
 
 use hexcab_types::Timestamp;
@@ -39,8 +40,7 @@ pub fn apply(trip: &Trip, edit: &Edit, rules: &Rules, now: Timestamp) -> Result<
         trip.request_expires_at
     };
     Ok(Event::Edited(Box::new(Edited {
-        operator: edit.operator,
-        is_by_rider: edit.rider.is_some(),
+        by: edit.by,
         has_new_phone: phone(&order) != phone(&trip.order),
         former_state: trip.state.clone(),
         former_fare: trip.order.fare,
@@ -166,6 +166,7 @@ impl Correction<'_> {
     fn arrival(&self, arrival: &Arrival) -> Arrival {
         let mut arrival = arrival.clone();
         if self.changes(EditedPart::Time) || self.before.pickup != self.after.pickup {
+            arrival.announced_at = self.now;
             arrival.no_show_from = waiting::no_show_from(self.after, self.now, self.rules);
             arrival.acceptance.state_deadline =
                 waiting::arrival_deadline(arrival.no_show_from, self.rules);

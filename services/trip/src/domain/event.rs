@@ -184,10 +184,10 @@ pub enum Event {
     },
     StopReached {
         index: usize,
+        ride: Ride,
     },
     StopLeft {
         index: usize,
-        left_at: Timestamp,
         /// Its waiting fee includes this stop.
         ride: Ride,
     },
@@ -195,7 +195,6 @@ pub enum Event {
 
 /// What an operator has changed to complete a trip.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Settled {
     pub order: Order,
     pub former_state: State,
@@ -355,14 +354,11 @@ pub struct Moved {
     pub booking: Booking,
 }
 
-/// How an operator corrected an order.
+/// How an order was corrected.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Edited {
-    /// Nil if the rider has corrected their pickup.
-    pub operator: OperatorId,
-    pub(crate) is_by_rider: bool,
-    pub(crate) has_new_phone: bool,
+    pub by: Actor,
+    pub has_new_phone: bool,
     pub parts: Vec<EditedPart>,
     pub former_state: State,
     pub former_fare: Money,
@@ -385,7 +381,6 @@ impl Edited {
 
 /// The proto of this name describes each part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum EditedPart {
     Time,
     Pickup,

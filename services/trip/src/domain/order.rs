@@ -4,7 +4,7 @@ pub(crate) mod directions;
 pub(crate) mod search;
 pub(crate) mod shortage;
 pub mod street;
-pub mod trip_limit;
+pub(crate) mod trip_limit;
 
 use hexcab_types::{
     BasisPoints, Billing, CardId, CityId, FeatureSet, Journey, MeterTerms, Money, OperatorId,
@@ -111,6 +111,25 @@ impl Order {
     /// The customer who pays by invoice. Every quote of the trip must have their prices.
     pub fn customer(&self) -> Option<CustomerId> {
         self.billing.as_ref().map(|billing| billing.customer)
+    }
+
+    /// Checks a quote that is to replace the present one.
+    pub(crate) fn check_new_quote(
+        &self,
+        quote: &QuoteClaims,
+        now: Timestamp,
+    ) -> Result<(), Refusal> {
+        if quote.rider != self.rider {
+            return Err(Refusal::NotYourQuote);
+        }
+        if quote.quote == self.quote {
+            return Err(Refusal::QuoteUsed);
+        }
+        self.ensure_quote_is(quote.former)?;
+        if now > quote.expires_at {
+            return Err(Refusal::QuoteExpired);
+        }
+        Ok(())
     }
 
     /// Refuses a change that the caller has checked against another quote of the trip.

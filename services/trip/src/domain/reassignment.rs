@@ -1,6 +1,6 @@
 //! The rules by which a trip changes its driver or its fleet.
 
-pub mod assignment;
+pub(crate) mod assignment;
 pub mod exchange;
 pub mod handover;
 pub(super) mod release;

@@ -126,7 +126,7 @@ refusals! {
     ExtraTooHigh       Malformed "EXTRA_TOO_HIGH"       "an extra is higher than the city allows; check the amount"
     PaymentNotConfirmed Malformed "PAYMENT_NOT_CONFIRMED" "confirm how the passenger has paid: at the terminal, or in cash"
     NotPaidInCar       Malformed "NOT_PAID_IN_CAR"      "this trip is paid in the app or by invoice; do not take money in the car"
-    PaymentMethodFixed State     "PAYMENT_METHOD_FIXED" "the ride has no unconfirmed payment, or its hold cannot be released; edit the booking to pay in another way; if that was refused, upgrade the payment service"
+    PaymentMethodFixed State     "PAYMENT_METHOD_FIXED" "the ride has no unconfirmed payment; edit the booking to pay in another way"
     NoShowTooEarly     Early     "NO_SHOW_TOO_EARLY"    "the driver has not waited long enough for a no-show; wait until the time in no_show_at"
     NoDriver           State     "NO_DRIVER"            "the trip has no driver; assign one first"
     AlreadyAssigned    State     "ALREADY_ASSIGNED"     "the driver already has this trip or its offer"

@@ -133,25 +133,16 @@ pub fn complete(
 ) -> Result<Event, Refusal> {
     check_driver(trip, &ride.arrival.acceptance, driver)?;
     meter::check_entry(trip, entered.metered)?;
-    settlement::check_confirmed(trip, entered)?;
-    settlement::completed(trip, ride, None, entered, rules)
-}
-
-/// Completes a ride whose passenger has left without paying in the car.
-pub(super) fn complete_unpaid(
-    trip: &Trip,
-    ride: &Ride,
-    driver: DriverId,
-    entered: &Settlement,
-    rules: &Rules,
-) -> Result<Event, Refusal> {
+    // The driver of an unpaid ride has no payment to confirm.
+    let ordered = Some(trip.order.payment_method).filter(|_| entered.is_unpaid);
     let entered = Settlement {
-        paid_with: Some(trip.order.payment_method),
+        paid_with: ordered.or(entered.paid_with),
         ..entered.clone()
     };
-    let mut event = complete(trip, ride, driver, &entered, rules)?;
+    settlement::check_confirmed(trip, &entered)?;
+    let mut event = settlement::completed(trip, ride, None, &entered, rules)?;
     if let Event::Completed { charge, unpaid, .. } = &mut event {
-        *unpaid = (charge.minor > 0).then_some(*charge);
+        *unpaid = (entered.is_unpaid && charge.minor > 0).then_some(*charge);
     }
     Ok(event)
 }

@@ -23,6 +23,8 @@ pub enum State {
         /// The driver's part of the charge.
         driver_due: Money,
         additions: Additions,
+        /// The part of the charge that the passenger did not pay in the car.
+        unpaid: Option<Money>,
         /// The operator who completed the ride instead of the driver, if one did.
         completion: Option<Completion>,
         /// When the trip ended.
@@ -84,6 +86,8 @@ pub struct Arrival {
     pub acceptance: Acceptance,
     /// When the driver arrived.
     pub at: Timestamp,
+    /// When the rider was told so. It is later after a dead spot, or after an edit of the pickup.
+    pub announced_at: Timestamp,
     /// The first instant at which the driver can report a no-show.
     pub no_show_from: Timestamp,
 }
@@ -96,6 +100,14 @@ pub struct Ride {
     pub waiting_fee: Money,
     /// The operator who started the ride without the code, if one did.
     pub started_by: Option<OperatorId>,
+    /// One for each stop that the car has reached, in their order.
+    pub stop_visits: Vec<StopVisit>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StopVisit {
+    pub reached_at: Timestamp,
+    pub left_at: Option<Timestamp>,
 }
 
 /// An operator who completed a ride instead of its driver.
@@ -153,8 +165,8 @@ pub enum CancelledBy {
 }
 
 impl CancelledBy {
-    /// The operator who cancelled, and their reason. Released clients recognise a replaced trip by
-    /// these words.
+    /// The operator who cancelled, and their reason. API clients and `hexcab verify` recognise a
+    /// replaced trip by these words.
     pub(crate) fn operator_and_note(&self) -> Option<(OperatorId, String)> {
         match self {
             Self::Operator { operator, note } => Some((*operator, note.clone())),
@@ -254,6 +266,22 @@ impl State {
                 Progress::Started(ride.clone())
             }
             Self::Cancelled { progress, .. } => progress.clone(),
+        }
+    }
+
+    pub(crate) const fn booking(&self) -> Option<&Booking> {
+        if let Self::Scheduled(booking) = self {
+            Some(booking)
+        } else {
+            None
+        }
+    }
+
+    pub(crate) const fn offer(&self) -> Option<&Offer> {
+        if let Self::Offered(offer) = self {
+            Some(offer)
+        } else {
+            None
         }
     }
 

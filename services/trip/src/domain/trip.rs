@@ -10,14 +10,10 @@ use hexcab_types::{
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Acceptance, Additions, Arrival, Booking, Course, EditedPart, Event, Evidence, Exclusion,
-    ExclusionReason, Ride, State,
-    course::StopVisit,
+    Acceptance, Additions, Arrival, Booking, CardEdit, EditedPart, Event, Evidence, Exclusion,
+    ExclusionReason, Order, Ride, State,
     doubt::{self, Doubt},
 };
-
-// Released paths.
-pub use super::{Order, PaymentMethod, StartCode};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trip {
@@ -38,6 +34,8 @@ pub struct Trip {
     pub wrong_codes: i32,
     /// Offers that ended without a ride, oldest first (I8).
     pub excluded: Vec<Exclusion>,
+    /// The driver who had accepted the trip until an edit took it from them.
+    pub unassigned_driver: Option<DriverId>,
     /// The last instant of the search for a driver, by the city's clock. For a booked trip it is
     /// the planned one.
     pub request_expires_at: Timestamp,
@@ -47,7 +45,10 @@ pub struct Trip {
     pub evidence: Option<Evidence>,
     /// Whether the trip is to be paid by card, but has no hold, because the rider did not confirm it.
     pub is_payment_unconfirmed: bool,
-    pub course: Course,
+    /// How the ride was to be paid before an edit chose its card.
+    pub card_edit: Option<CardEdit>,
+    /// Set while a trip from a restored backup is not confirmed.
+    pub doubt: Option<Doubt>,
     /// When the trip was requested or booked, by the city's clock.
     pub created_at: Timestamp,
     /// When the last event happened, by the city's clock.
@@ -68,11 +69,13 @@ impl Trip {
             offer_number: 0,
             wrong_codes: 0,
             excluded: Vec::new(),
+            unassigned_driver: None,
             request_expires_at: at,
             held_since: None,
             evidence: None,
             is_payment_unconfirmed: false,
-            course: Course::default(),
+            card_edit: None,
+            doubt: None,
             created_at: at,
             updated_at: at,
         }
@@ -83,7 +86,7 @@ impl Trip {
         self.version += 1;
         self.updated_at = at;
         self.wrong_codes = 0;
-        self.course.doubt.take_if(|_| doubt::confirms(event));
+        self.doubt.take_if(|_| doubt::confirms(event));
         self.state = match event {
             Event::Requested { request_expires_at } | Event::Activated { request_expires_at } => {
                 self.request_expires_at = *request_expires_at;
@@ -117,8 +120,13 @@ impl Trip {
                 State::Scheduled(moved.booking.clone())
             }
             Event::Edited(edited) => {
-                self.course.note_edit(&self.order, edited, at);
-                self.is_payment_unconfirmed &= !edited.parts.contains(&EditedPart::Payment);
+                if matches!(edited.former_state, State::EnRoute(_) | State::Arrived(_)) {
+                    self.unassigned_driver = edited.former_driver().or(self.unassigned_driver);
+                }
+                if edited.parts.contains(&EditedPart::Payment) {
+                    self.card_edit = CardEdit::after(&self, edited);
+                    self.is_payment_unconfirmed = false;
+                }
                 self.order = edited.order.clone();
                 self.held_since = edited.held_since;
                 self.request_expires_at = edited.request_expires_at;
@@ -142,7 +150,7 @@ impl Trip {
                 state,
                 may_be_driven,
             } => {
-                self.course.doubt = Some(if *may_be_driven {
+                self.doubt = Some(if *may_be_driven {
                     Doubt::MayBeDriven
                 } else {
                     Doubt::MayBeCancelled
@@ -213,29 +221,13 @@ impl Trip {
             Event::Arrived {
                 acceptance,
                 no_show_from,
-            } => {
-                self.course.announced_at = Some(at);
-                State::Arrived(Arrival {
-                    acceptance: acceptance.clone(),
-                    at,
-                    no_show_from: *no_show_from,
-                })
-            }
-            Event::StopReached { .. } => {
-                self.course.stop_visits.push(StopVisit {
-                    reached_at: at,
-                    left_at: None,
-                });
-                self.state
-            }
-            Event::StopLeft {
-                index,
-                left_at,
-                ride,
-            } => {
-                if let Some(visit) = self.course.stop_visits.get_mut(*index) {
-                    visit.left_at = Some(*left_at);
-                }
+            } => State::Arrived(Arrival {
+                acceptance: acceptance.clone(),
+                at,
+                announced_at: at,
+                no_show_from: *no_show_from,
+            }),
+            Event::StopReached { ride, .. } | Event::StopLeft { ride, .. } => {
                 State::InProgress(ride.clone())
             }
             Event::Started {
@@ -251,6 +243,7 @@ impl Trip {
                     at,
                     waiting_fee: *waiting_fee,
                     started_by: forced_by.as_ref().map(|by| by.operator),
+                    stop_visits: Vec::new(),
                 })
             }
             Event::Completed {
@@ -268,7 +261,6 @@ impl Trip {
                 if let Some(settled) = settled {
                     self.order = settled.order.clone();
                 }
-                self.course.unpaid_minor = unpaid.map(|amount| amount.minor);
                 self.evidence = evidence.or(self.evidence);
                 self.order.payment_method = paid_otherwise.unwrap_or(self.order.payment_method);
                 if let Some(rate) = meter_tax {
@@ -279,6 +271,7 @@ impl Trip {
                     charge: *charge,
                     driver_due: *driver_due,
                     additions: additions.clone(),
+                    unpaid: *unpaid,
                     completion: completion.clone(),
                     at,
                 }
@@ -317,13 +310,10 @@ impl Trip {
                 self.held_since = self.held_since.or(Some(at));
                 self.order.payment_method = *method;
                 self.order.card = None;
-                self.course.card_edit = None;
+                self.card_edit = None;
                 self.state
             }
         };
-        self.course
-            .announced_at
-            .take_if(|_| !matches!(self.state, State::Arrived(_)));
         self
     }
 
@@ -409,6 +399,15 @@ impl Trip {
             | State::InProgress(_)
             | State::Cancelled { .. }
             | State::Expired { .. } => None,
+        }
+    }
+
+    /// What the passenger of a completed ride did not pay in the car.
+    pub(crate) const fn unpaid(&self) -> Option<Money> {
+        if let State::Completed { unpaid, .. } = self.state {
+            unpaid
+        } else {
+            None
         }
     }
 

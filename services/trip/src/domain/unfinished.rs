@@ -25,8 +25,8 @@ const DELAY_MIN: TimeDelta = TimeDelta::minutes(30);
 /// shortest ride, but it can lead to an airport in another country.
 const OPEN_RIDE: TimeDelta = TimeDelta::hours(6);
 
-/// The last instant of a ride. It is saved as `state_deadline`, but always computed again: replicas
-/// of an earlier release do not update the saved value.
+/// The last instant of a ride. It is saved as `state_deadline`, but always computed again: a stored
+/// row can have the deadline of the state before.
 ///
 /// `changed_at` is the time of the last event: the start, or a change of the destination. The ride
 /// was not over then, however short its quote is.

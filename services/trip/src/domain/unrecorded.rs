@@ -9,8 +9,8 @@ use hexcab_types::{DriverId, Money, MoneyError, Timestamp};
 
 use super::{
     Acceptance, Arrival, Command, Completion, Event, ExclusionReason, Order, PaymentMethod,
-    Refusal, Ride, Rules, Settle, Settled, Settlement, StartCode, Trip, ride, settlement,
-    tax::tax_in_fee, unfinished,
+    Refusal, Ride, Rules, Settle, Settled, Settlement, StartCode, State, Submission, Trip, ride,
+    settlement, tax::tax_in_fee, unfinished,
 };
 
 const DELAYED_AFTER: TimeDelta = TimeDelta::seconds(20);
@@ -26,7 +26,7 @@ impl Trip {
         match last {
             Some(ExclusionReason::PickupTimeout) => true,
             Some(reason) if !reason.allows_another_offer() => false,
-            Some(_) | None => self.course.unassigned_driver == Some(driver),
+            Some(_) | None => self.unassigned_driver == Some(driver),
         }
     }
 
@@ -34,7 +34,7 @@ impl Trip {
     fn driver_who_lost_it(&self) -> Option<DriverId> {
         let excluded = self.excluded.iter().rev().map(|ended| ended.driver);
         excluded
-            .chain(self.course.unassigned_driver)
+            .chain(self.unassigned_driver)
             .find(|driver| self.was_taken_from(*driver))
     }
 }
@@ -43,17 +43,14 @@ impl Trip {
 /// because a driver with a network knows that the trip is no longer theirs.
 pub(super) fn start_from_dead_spot<'a>(
     trip: &Trip,
-    command: &'a Command,
-    tap: Timestamp,
+    submission: Submission<&'a Command>,
     now: Timestamp,
 ) -> Option<(DriverId, &'a StartCode)> {
-    if let Command::WithEvidence { command, .. } = command {
-        return start_from_dead_spot(trip, command, tap, now);
-    }
+    let tap = submission.tapped_at?;
     let Command::Start {
         driver,
         code: Some(code),
-    } = command
+    } = submission.command
     else {
         return None;
     };
@@ -61,7 +58,8 @@ pub(super) fn start_from_dead_spot<'a>(
         .excluded
         .iter()
         .any(|ended| ended.driver == *driver && ended.reason == ExclusionReason::Reassigned);
-    (is_reassigned && now - tap > DELAYED_AFTER).then_some((*driver, code))
+    let is_searching = matches!(trip.state, State::Requested | State::Offered(_));
+    (is_searching && is_reassigned && now - tap > DELAYED_AFTER).then_some((*driver, code))
 }
 
 pub(super) fn start(
@@ -92,6 +90,7 @@ fn unseen_arrival(trip: &Trip, driver: DriverId, rules: &Rules, now: Timestamp) 
             is_kept: true,
         },
         at: now,
+        announced_at: now,
         no_show_from: now,
     }
 }
@@ -117,6 +116,7 @@ pub(super) fn settle(
             at: now,
             waiting_fee: trip.zero_money(),
             started_by: Some(settle.by.operator),
+            stop_visits: Vec::new(),
         });
     ride.arrival.acceptance.driver = driver;
 

@@ -45,13 +45,14 @@ pub fn arrival(trip: &Trip, acceptance: &Acceptance, rules: &Rules, now: Timesta
     Arrival {
         acceptance,
         at: now,
+        announced_at: now,
         no_show_from,
     }
 }
 
 /// The last instant at which a driver at the pickup can start or end the trip. It is saved as
-/// `state_deadline`, but always computed again: replicas of an earlier release do not update the
-/// saved value.
+/// `state_deadline`, but always computed again: a stored row can have the deadline of the state
+/// before.
 pub fn arrival_deadline(no_show_from: Timestamp, rules: &Rules) -> Timestamp {
     no_show_from + rules.idle_at_pickup
 }

@@ -118,7 +118,7 @@ impl BookingService for BookingApi {
             operator: optional_name(&request.operator, "operator")?,
         };
         let trip = parse::trip(&request.name)?;
-        let answered = match self.trips.move_checked(key, trip, new, checked_quote).await {
+        let answered = match self.trips.move_to(key, trip, new, checked_quote).await {
             Ok(answered) => answered,
             Err(error) => return Err(trip_limit::change_error(error, &self.trips, trip).await),
         };
@@ -207,7 +207,7 @@ impl BookingService for BookingApi {
         if let Actor::Driver(_) = by {
             return Err(FieldError::new("by", "must be a rider or an operator").into());
         }
-        let answered = match self.trips.call_checked(key, trip, by, checked_quote).await {
+        let answered = match self.trips.call(key, trip, by, checked_quote).await {
             Ok(answered) => answered,
             Err(error) => return Err(trip_limit::change_error(error, &self.trips, trip).await),
         };

@@ -65,17 +65,6 @@ impl ObjectionService for ObjectionApi {
         }
     }
 
-    async fn get_objection(
-        &self,
-        request: Request<proto::GetObjectionRequest>,
-    ) -> Result<Response<proto::GetObjectionResponse>, Status> {
-        let id = name(&request.into_inner().name, "name")?;
-        let found = self.trips.objection(id).await?.ok_or_else(unknown)?;
-        Ok(Response::new(proto::GetObjectionResponse {
-            objection: Some(shown(&found)),
-        }))
-    }
-
     async fn get_recent_decisions(
         &self,
         request: Request<proto::GetRecentDecisionsRequest>,

@@ -250,6 +250,7 @@ pub fn list_trips(request: proto::ListTripsRequest) -> Result<TripFilter, FieldE
         rider: optional_name(&request.rider, "rider")?,
         driver: optional_name(&request.driver, "driver")?,
         fleet: optional_name(&request.fleet, "fleet")?,
+        booked_by: optional_name(&request.booked_by, "booked_by")?,
         trip: optional_name(&request.trip, "trip")?,
         states: request
             .states

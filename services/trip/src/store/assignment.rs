@@ -3,7 +3,11 @@
 
 use hexcab_types::{RequestKey, TripId};
 
-use super::{CommandResult, ExecuteError, fetch, postgres::TripStore, requests};
+use super::{
+    CommandResult, ExecuteError,
+    postgres::TripStore,
+    requests::{self, Claim},
+};
 use crate::domain::{Assignment, reassignment::assignment};
 
 impl TripStore {
@@ -21,12 +25,10 @@ impl TripStore {
         let assignment = &assignment;
         let result = self.pg.idempotent("trip.assign", |mut tx| async move {
             let now = self.clock.now();
-            let (claimed, trip) = fetch::claim_and_fetch(&mut tx, key, id, now).await?;
-            if !claimed {
-                let result = requests::replay(&mut tx, key).await?;
-                return Ok(result.map(|result| (result, None)));
-            }
-            let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+            let trip = match requests::claim_trip(&mut tx, key, id, now).await? {
+                Claim::New(trip) => trip,
+                Claim::Repeated(result) => return Ok(result),
+            };
             let changes = assignment::commands(&trip, assignment)
                 .and_then(|commands| self.decide_in_order(trip, &commands, now));
             self.execute_all(&mut tx, changes, key).await

@@ -28,7 +28,7 @@ impl TripStore {
         let mut changes = Vec::new();
         for command in commands {
             let event = self.decide(&trip, command, now)?;
-            trip = self.apply(trip, command, &event, now);
+            trip = self.apply(trip, command.into(), &event, now);
             changes.push((trip.clone(), event));
         }
         Ok(changes)

@@ -15,7 +15,7 @@ use super::{
     ExecuteError, TripStore, fetch,
     row::{TripRow, columns},
 };
-use crate::domain::{Command, Refusal, Trip, reassignment::handover};
+use crate::domain::{Acceptor, Command, Refusal, Submission, Trip, reassignment::handover};
 
 /// Who makes or gets an offer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -255,12 +255,12 @@ impl TripStore {
                 HandoverState::Ended => return Ok((Err(HandoverRefusal::Ended), None)),
             }
             let now = self.clock.now();
-            let command = Command::HandOver(handover::Acceptor {
+            let command = Command::HandOver(Acceptor {
                 handover: id,
                 fleet: fleet.cloned(),
                 commission: offered.commission,
             });
-            let written = self.apply_command(&mut tx, offered.trip, &command, now, None).await??;
+            let written = self.apply_command(&mut tx, offered.trip, Submission::from(&command), now, None).await??;
             sqlx::query(
                 "UPDATE handovers SET state = 'ACCEPTED', to_all = false, to_fleet = $2, handed_at = $3 WHERE id = $1",
             )

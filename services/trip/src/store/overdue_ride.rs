@@ -8,7 +8,7 @@
 use hexcab_types::{Page, RiderId};
 
 use super::{ExecuteError, TripFilter, fetch, guards, postgres::TripStore};
-use crate::domain::{Command, Refusal};
+use crate::domain::{Command, Refusal, Submission};
 
 /// How many rides in progress of one rider are read. With more, the deadline ends the overdue one.
 const RIDES_MAX: u32 = 200;
@@ -49,7 +49,13 @@ impl TripStore {
                     return Ok(None);
                 };
                 let applied = self
-                    .apply_command(&mut tx, trip, &Command::OrderAgain, now, None)
+                    .apply_command(
+                        &mut tx,
+                        trip,
+                        Submission::from(&Command::OrderAgain),
+                        now,
+                        None,
+                    )
                     .await?;
                 Ok::<_, ExecuteError>(applied.ok())
             });

@@ -12,14 +12,14 @@ use hexcab_bus::{Incoming, inbox, outbox};
 use hexcab_chassis::{Clock, crash};
 use hexcab_pg::Pg;
 use hexcab_telemetry::annotate;
-use hexcab_types::{DriverId, OperatorId, PageToken, RequestKey, Timestamp, TripId};
+use hexcab_types::{DriverId, PageToken, RequestKey, Timestamp, TripId};
 use sqlx::PgConnection;
 
 use super::{
     CommandResult, ConsumeResult, DueTrip, EncodeEvent, ExecuteError, TripFilter, fetch, guards,
     metrics,
     queries::list,
-    requests,
+    requests::{self, Claim},
     save::{self, Change, RowLocation},
     shortage::Shortages,
     start_codes,
@@ -29,7 +29,7 @@ use super::{
 use crate::{
     city_rules::CityRules,
     domain::{
-        self, Command, Event, NewTrip, Refusal, Rules, Trip,
+        self, Command, Event, NewTrip, Refusal, Rules, Submission, Trip,
         booked::booking::{self, SearchStart},
         decide,
         order::trip_limit::CountedTrip,
@@ -169,15 +169,15 @@ impl TripStore {
         &self,
         key: RequestKey,
         id: TripId,
-        command: Command,
+        submission: impl Into<Submission>,
     ) -> Result<CommandResult, ExecuteError> {
         let key = &key;
-        let command = &command;
-        if let Some(trip) = self.execute_in_one_statement(key, id, command).await? {
+        let submission = &submission.into();
+        if let Some(trip) = self.execute_in_one_statement(key, id, submission).await? {
             return Ok(executed(trip));
         }
         let result = self.pg.idempotent("trip.execute", |mut tx| async move {
-            self.claim_and_execute(&mut tx, key, id, command).await
+            self.claim_and_execute(&mut tx, key, id, submission).await
         });
         self.finish(key, result.await).await
     }
@@ -187,31 +187,27 @@ impl TripStore {
         conn: &mut PgConnection,
         key: &RequestKey,
         id: TripId,
-        command: &Command,
+        submission: &Submission,
     ) -> Result<TransactionResult, ExecuteError> {
         let now = self.clock.now();
-        let (claimed, trip) = fetch::claim_and_fetch(conn, key, id, now).await?;
-        if !claimed {
-            return replayed(requests::replay(conn, key).await);
-        }
-        let mut trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+        let mut trip = match requests::claim_trip(conn, key, id, now).await? {
+            Claim::New(trip) => trip,
+            Claim::Repeated(result) => return Ok(result),
+        };
         // The wrong codes are in a table of their own, and only this command needs them.
-        if let Command::Start { .. } = command.without_evidence() {
+        if let Command::Start { .. } = submission.command {
             trip.wrong_codes = start_codes::wrong_codes(conn, id).await?;
         }
         let wrong_codes = trip.wrong_codes;
         match self
-            .apply_command(conn, trip, command, now, Some(key))
+            .apply_command(conn, trip, submission.into(), now, Some(key))
             .await?
         {
             Ok((trip, location)) => Ok(Ok((CommandResult::Executed(trip), Some(location)))),
             // A refusal is committed and not rolled back, so the wrong code counts. A repeated
             // request gets the stored refusal above and does not count again.
             Err(refusal) => {
-                let is_guess = matches!(
-                    command.without_evidence(),
-                    Command::Start { code: Some(_), .. }
-                );
+                let is_guess = matches!(submission.command, Command::Start { code: Some(_), .. });
                 if is_guess && refusal == Refusal::WrongStartCode {
                     start_codes::count_wrong_code(conn, id, wrong_codes).await?;
                 }
@@ -246,7 +242,7 @@ impl TripStore {
                 .await?
                 .ok_or(ExecuteError::NoSuchTrip)?;
             let applied = self
-                .apply_command(&mut tx, trip, command, self.clock.now(), None)
+                .apply_command(&mut tx, trip, command.into(), self.clock.now(), None)
                 .await?;
             Ok(applied.map_or_else(
                 |refusal| (ConsumeResult::Refused(refusal), None),
@@ -349,15 +345,7 @@ impl TripStore {
         &self,
         filter: &TripFilter,
     ) -> Result<(Vec<Trip>, Option<PageToken>), ExecuteError> {
-        self.list_booked_by(filter, None).await
-    }
-
-    pub(crate) async fn list_booked_by(
-        &self,
-        filter: &TripFilter,
-        operator: Option<OperatorId>,
-    ) -> Result<(Vec<Trip>, Option<PageToken>), ExecuteError> {
-        list::list(self.pg.pool(), filter, operator).await
+        list::list(self.pg.pool(), filter).await
     }
 
     /// Reads the encoded events of a trip, in order.
@@ -372,31 +360,34 @@ impl TripStore {
         &self,
         conn: &mut PgConnection,
         trip: Trip,
-        command: &Command,
+        submission: Submission<&Command>,
         now: Timestamp,
         key: Option<&RequestKey>,
     ) -> Result<Result<Written, Refusal>, ExecuteError> {
-        let event = match self.decide(&trip, command, now) {
+        let event = match self.decide(&trip, submission, now) {
             Ok(event) => event,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let after = self.apply(trip, command, &event, now);
+        let after = self.apply(trip, submission, &event, now);
         let change = self.change(&after, &event, key);
         let location = save::update(conn, &change).await?;
         Ok(Ok((Arc::new(after), location)))
     }
 
     /// Decides on the command by the rules of the trip's city and product.
-    pub(super) fn decide(
+    pub(super) fn decide<'a>(
         &self,
         trip: &Trip,
-        command: &Command,
+        submission: impl Into<Submission<&'a Command>>,
         now: Timestamp,
     ) -> Result<Event, Refusal> {
+        let submission = submission.into();
         let text_offer_ttl = self.rules.text_offer_ttl(&trip.order.city);
         let rules = self.rules_of(trip)?;
-        let rules = self.text_offers.rules_for(command, text_offer_ttl, rules);
-        let event = decide(trip, command, &rules, now)?;
+        let rules = self
+            .text_offers
+            .rules_for(submission.command, text_offer_ttl, rules);
+        let event = decide(trip, submission, &rules, now)?;
         domain::tax::by_day_of_ride(trip, event, &rules, |started_at, distance_m| {
             self.rules.tax_rate(trip, started_at, distance_m)
         })
@@ -406,11 +397,11 @@ impl TripStore {
     pub(super) fn apply(
         &self,
         trip: Trip,
-        command: &Command,
+        submission: Submission<&Command>,
         event: &Event,
         now: Timestamp,
     ) -> Trip {
-        domain::tax::by_day_of_fee(trip.apply_decided(command, event, now), |trip, at| {
+        domain::tax::by_day_of_fee(submission.apply(trip, event, now), |trip, at| {
             self.rules.tax_rate(trip, at, trip.order.distance_m)
         })
     }

@@ -9,4 +9,3 @@ mod months;
 pub(crate) mod objections;
 pub(crate) mod queues;
 pub(crate) mod ratings;
-mod tracks;

@@ -1,5 +1,7 @@
 //! Converts trips to rows of the table `trips` and back.
 
+mod course;
+
 use hexcab_pg::parameters;
 use hexcab_types::{
     BasisPoints, Billing, CardId, CityId, Currency, DriverId, FeatureSet, Journey, MeterTerms,
@@ -9,11 +11,12 @@ use hexcab_types::{
 use sqlx::{FromRow, types::Json};
 use uuid::Uuid;
 
+use self::course::CourseColumn;
 use super::ExecuteError;
 use crate::domain::{
-    Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Completion, Course, Event,
-    Evidence, Exclusion, ExclusionReason, Extra, Offer, Order, Passenger, PaymentMethod, Places,
-    Progress, Promise, Ride, StartCode, State, Trip, reassignment::handover::Commission,
+    Acceptance, Additions, Arrival, Booking, Cancellation, CancelledBy, Commission, Completion,
+    Event, Evidence, Exclusion, ExclusionReason, Extra, Offer, Order, Passenger, PaymentMethod,
+    Places, Progress, Promise, Ride, StartCode, State, Trip,
 };
 
 /// Declares the columns of the table `trips` in structs, and `columns!()` with the names of all of
@@ -128,7 +131,7 @@ trip_columns! {
         commissions: Option<Json<Vec<Commission>>>,
         evidence: Option<Json<Evidence>>,
         payment_unconfirmed: bool,
-        course: Option<Json<Course>>,
+        course: Option<Json<CourseColumn>>,
     }
 }
 
@@ -152,6 +155,7 @@ impl TripRow {
     fn read(self) -> Option<Trip> {
         let order = self.order.read()?;
         let fleet = self.state.fleet.clone().map(FleetId::new);
+        let course = self.state.course();
         Some(Trip {
             id: TripId::from(self.id),
             fleet: fleet.transpose().ok()?,
@@ -162,11 +166,13 @@ impl TripRow {
             offer_number: self.state.epoch,
             wrong_codes: 0,
             excluded: self.state.excluded()?,
+            unassigned_driver: course.unassigned_driver,
             request_expires_at: self.state.request_expires_at,
             held_since: self.state.held_since,
             evidence: self.state.evidence.as_ref().map(|json| json.0),
             is_payment_unconfirmed: self.state.payment_unconfirmed,
-            course: or_default(self.state.course.as_ref()),
+            card_edit: course.card_edit,
+            doubt: course.doubt,
             created_at: self.order.created_at,
             updated_at: self.state.updated_at,
         })
@@ -281,17 +287,8 @@ impl OrderColumns {
 
 impl StateColumns {
     pub fn new(after: &Trip, event: &Event) -> Self {
-        let (booking, offer) = match &after.state {
-            State::Scheduled(booking) => (Some(booking), None),
-            State::Offered(offer) => (None, Some(offer)),
-            State::Requested
-            | State::EnRoute(_)
-            | State::Arrived(_)
-            | State::InProgress(_)
-            | State::Completed { .. }
-            | State::Cancelled { .. }
-            | State::Expired { .. } => (None, None),
-        };
+        let booking = after.state.booking();
+        let offer = after.state.offer();
         let promise = booking.and_then(|booking| booking.promise.as_ref());
         let progress = after.state.progress();
         let acceptance = progress.acceptance();
@@ -351,7 +348,7 @@ impl StateColumns {
             commissions: unless_default(&after.commissions),
             evidence: after.evidence.map(Json),
             payment_unconfirmed: after.is_payment_unconfirmed,
-            course: unless_default(&after.course),
+            course: unless_default(&CourseColumn::new(after, arrival)),
         }
     }
 
@@ -372,6 +369,7 @@ impl StateColumns {
                     extras: or_default(self.extras.as_ref()),
                     rounding_minor: self.rounding_minor,
                 },
+                unpaid: money(self.course().unpaid_minor),
                 completion: self.completion(),
                 at: self.ended_at?,
             },
@@ -387,6 +385,10 @@ impl StateColumns {
             "EXPIRED" => State::Expired { at: self.ended_at? },
             _ => return None,
         })
+    }
+
+    fn course(&self) -> CourseColumn {
+        or_default(self.course.as_ref())
     }
 
     fn booking(&self) -> Booking {
@@ -427,6 +429,7 @@ impl StateColumns {
         Some(Arrival {
             acceptance: self.acceptance()?,
             at: self.arrived_at?,
+            announced_at: self.course().announced_at.or(self.arrived_at)?,
             no_show_from: self.no_show_from?,
         })
     }
@@ -437,6 +440,7 @@ impl StateColumns {
             at: self.started_at?,
             waiting_fee: Money::new(self.waiting_fee_minor?, currency),
             started_by: self.started_by.map(Into::into),
+            stop_visits: self.course().stop_visits,
         })
     }
 

@@ -16,7 +16,7 @@ use hexcab_pg::PgError;
 use hexcab_types::{RequestKey, TripId};
 
 use super::{ExecuteError, postgres::TripStore, save, trip_cache::CachedTrip};
-use crate::domain::{self, Command, NewTrip, Trip};
+use crate::domain::{self, NewTrip, Submission, Trip};
 
 impl TripStore {
     /// Creates a trip. Returns `None` if the caller must run a transaction.
@@ -60,21 +60,21 @@ impl TripStore {
         &self,
         key: &RequestKey,
         id: TripId,
-        command: &Command,
+        submission: &Submission,
     ) -> Result<Option<Arc<Trip>>, ExecuteError> {
         let Some(CachedTrip { trip, location }) = self.cache.get(id) else {
             return Ok(None);
         };
         let now = self.clock.now();
         // An outdated trip can refuse a command that the current one allows.
-        let Ok(event) = self.decide(&trip, command, now) else {
+        let Ok(event) = self.decide(&trip, submission, now) else {
             return Ok(None);
         };
         // This statement does not write the order.
         if event.changes_order() {
             return Ok(None);
         }
-        let after = self.apply(Trip::clone(&trip), command, &event, now);
+        let after = self.apply(Trip::clone(&trip), submission.into(), &event, now);
         let change = self.change(&after, &event, Some(key));
         let row = self
             .pg

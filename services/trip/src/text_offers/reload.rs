@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use hexcab_chassis::{Schedule, Tasks};
-use tokio_util::sync::CancellationToken;
 
 use super::LOAD_EVERY;
 use crate::store::TripStore;
@@ -20,11 +19,6 @@ pub fn start(trips: TripStore, tasks: &Tasks) {
     tasks.every("old links", Schedule::every(CLEANUP_INTERVAL), move || {
         delete_old_links(cleaned.clone())
     });
-}
-
-/// [`start`] until `shutdown`.
-pub async fn run(trips: TripStore, shutdown: CancellationToken) -> anyhow::Result<()> {
-    Tasks::run_until(shutdown, |tasks| start(trips, tasks)).await
 }
 
 async fn load(trips: TripStore) {

@@ -23,7 +23,7 @@ pub fn place(place: &Place) -> proto::Place {
 
 pub fn stops(trip: &Trip) -> Vec<proto::Stop> {
     let order = &trip.order;
-    let visit = |index: usize| trip.course.stop_visits.get(index);
+    let visits = trip.stop_visits();
     order
         .journey
         .stops
@@ -33,8 +33,11 @@ pub fn stops(trip: &Trip) -> Vec<proto::Stop> {
             point: Some(stop.point.into()),
             wait_s: stop.wait_s,
             place: order.places.stop(index).map(place),
-            arrive_time: visit(index).map(|visit| to_timestamp(visit.reached_at)),
-            leave_time: visit(index)
+            arrive_time: visits
+                .get(index)
+                .map(|visit| to_timestamp(visit.reached_at)),
+            leave_time: visits
+                .get(index)
                 .and_then(|visit| visit.left_at)
                 .map(to_timestamp),
         })

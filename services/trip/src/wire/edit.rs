@@ -5,14 +5,13 @@ use hexcab_proto::trip::v1 as proto;
 use hexcab_types::DriverId;
 
 use super::{name_or_empty, state};
-use crate::domain::{Edited, EditedPart, State};
+use crate::domain::{Actor, Edited, EditedPart, State};
 
 pub fn edited(edited: &Edited) -> proto::TripEdited {
     proto::TripEdited {
-        operator: if edited.is_by_rider {
-            String::new()
-        } else {
-            edited.operator.name()
+        operator: match edited.by {
+            Actor::Operator(operator) => operator.name(),
+            Actor::Rider(_) | Actor::Driver(_) => String::new(),
         },
         has_new_phone: edited.has_new_phone,
         parts: edited.parts.iter().map(|it| part(*it).into()).collect(),

@@ -6,7 +6,7 @@ use hexcab_proto::{
 };
 use hexcab_types::OperatorId;
 
-use crate::domain::{Command, Evidence, Finding};
+use crate::domain::{Command, Evidence, Finding, Submission};
 
 impl From<Evidence> for TrackEvidence {
     fn from(evidence: Evidence) -> Self {
@@ -35,14 +35,22 @@ impl From<Evidence> for TrackEvidence {
     }
 }
 
-/// The command with the evidence of its request, if that has some.
-pub fn with_evidence(
+/// The command with the evidence and the time of the tap that its request has.
+pub fn submission(
     command: Command,
     evidence: Option<TrackEvidence>,
-) -> Result<Command, FieldError> {
-    let Some(evidence) = evidence else {
-        return Ok(command);
-    };
+    tap_time: Option<prost_types::Timestamp>,
+) -> Result<Submission, FieldError> {
+    Ok(Submission {
+        command,
+        evidence: evidence.as_ref().map(read_evidence).transpose()?,
+        tapped_at: tap_time
+            .map(|at| timestamp(Some(at), "tap_time"))
+            .transpose()?,
+    })
+}
+
+fn read_evidence(evidence: &TrackEvidence) -> Result<Evidence, FieldError> {
     let finding = match evidence.finding() {
         TrackFinding::Unspecified => {
             return Err(FieldError::new("evidence.finding", "is required"));
@@ -56,33 +64,16 @@ pub fn with_evidence(
         TrackFinding::Estimated => Finding::Estimated,
         TrackFinding::EndedFar => Finding::EndedFar,
     };
-    Ok(Command::WithEvidence {
-        command: Box::new(command),
-        evidence: Evidence {
-            finding,
-            driven_m: evidence.driven_m,
-            estimated_m: evidence.estimated_m,
-            missing_s: evidence.missing_s,
-            distance_m: evidence.distance_m,
-            waited_s: evidence.waited_s,
-            away_s: evidence.away_s,
-            faked_positions: evidence.faked_positions,
-            operator: optional_name(&evidence.operator, "evidence.operator")?,
-            waived: None,
-        },
-    })
-}
-
-/// The command with the time of the driver's tap, if its request has one.
-pub(crate) fn with_tap(
-    command: Command,
-    tap_time: Option<prost_types::Timestamp>,
-) -> Result<Command, FieldError> {
-    if tap_time.is_none() {
-        return Ok(command);
-    }
-    Ok(Command::Tapped {
-        command: Box::new(command),
-        at: timestamp(tap_time, "tap_time")?,
+    Ok(Evidence {
+        finding,
+        driven_m: evidence.driven_m,
+        estimated_m: evidence.estimated_m,
+        missing_s: evidence.missing_s,
+        distance_m: evidence.distance_m,
+        waited_s: evidence.waited_s,
+        away_s: evidence.away_s,
+        faked_positions: evidence.faked_positions,
+        operator: optional_name(&evidence.operator, "evidence.operator")?,
+        waived: None,
     })
 }

@@ -3,8 +3,8 @@
 
 use chrono::TimeDelta;
 use hexcab_trip::domain::{
-    Actor, Canceller, Command, Finding, NewOffer, NewPromise, OfferRef, PaymentMethod, PromiseEnd,
-    RiderReason, Settlement, StartCode, Trip, decide, handover::Acceptor,
+    Acceptor, Actor, Canceller, Command, Finding, NewOffer, NewPromise, OfferRef, PaymentMethod,
+    PromiseEnd, RiderReason, Settlement, StartCode, Submission, Trip, decide,
 };
 use hexcab_types::{BasisPoints, DriverId, RiderId, id::FleetId};
 use uuid::Uuid;
@@ -111,11 +111,11 @@ commands! {
         ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "DriverKept",    "DRIVER_KEEPS_TRIP", "DRIVER_KEEPS_TRIP"];
     ChangeDestination(_), |it| Command::ChangeDestination(Box::new(new_destination(it.trip, Actor::Rider(it.rider)))),
         ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "DestinationChanged", "DestinationChanged", "DestinationChanged"];
-    Complete { .. }, |it| complete_ride(it.driver),
+    Complete { settlement, .. } if !settlement.is_unpaid, |it| complete_ride(it.driver),
         ["NOT_YOUR_TRIP",    "NOT_YOUR_TRIP",   "OFFER_NOT_ACCEPTED", "NOT_STARTED",   "NOT_STARTED",       "TripCompleted"];
     ForceComplete { .. }, |_| force_complete(),
         ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "NOT_STARTED",   "NOT_STARTED",       "TripCompleted"];
-    CompleteUnpaid { .. }, |it| Command::CompleteUnpaid { driver: it.driver, settlement: Settlement::default() },
+    Complete { .. }, |it| Command::Complete { driver: it.driver, settlement: Settlement { is_unpaid: true, ..Settlement::default() } },
         ["NOT_YOUR_TRIP",    "NOT_YOUR_TRIP",   "OFFER_NOT_ACCEPTED", "NOT_STARTED",   "NOT_STARTED",       "NOT_PAID_IN_CAR"];
     Settle(settle) if settle.driver.is_none(), |_| Command::Settle(Box::new(settlement(None))),
         ["NO_DRIVER",        "NO_DRIVER",       "NO_DRIVER",          "TripCompleted", "TripCompleted",     "TripCompleted"];
@@ -167,10 +167,6 @@ commands! {
         ["NOT_STALLED",      "NOT_STALLED",     "NOT_STALLED",        "NOT_STALLED",   "NOT_STALLED",       "TRIP_STARTED"];
     NoteRestore, |_| Command::NoteRestore,
         ["TripDoubted",      "TripDoubted",     "TripDoubted",        "TripDoubted",   "TripDoubted",       "TripDoubted"];
-    Tapped { .. }, |it| Command::Tapped { at: start(), command: Box::new(Command::Arrive { driver: it.driver, position: it.trip.order.pickup, accuracy_m: 0 }) },
-        ["NOT_YOUR_TRIP",    "NOT_YOUR_TRIP",   "OFFER_NOT_ACCEPTED", "DriverArrived", "ALREADY_ARRIVED",   "TRIP_STARTED"];
-    WithEvidence { .. }, |it| with_finding(cancel(it.rider), Finding::DidNotApproach),
-        ["TripCancelled",    "TripCancelled",   "TripCancelled",      "TripCancelled", "TripCancelled",     "TRIP_STARTED"];
 }
 
 /// The terminal states (I3), and their refusal of every command.
@@ -206,6 +202,12 @@ fn every_state_answers_every_command_as_the_table_says() {
             let command = (row.command)(CommandData::new(&trip));
             let decided = decide(&trip, &command, &rules(), start());
             assert_eq!(event_or_reason(&decided), answer, "{state}: {command:?}");
+            let submission = Submission {
+                tapped_at: Some(start()),
+                ..with_finding(command, Finding::DidNotApproach)
+            };
+            let decided = decide(&trip, &submission, &rules(), start());
+            assert_eq!(event_or_reason(&decided), answer, "{state}: {submission:?}");
         }
     }
 }

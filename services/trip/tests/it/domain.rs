@@ -2,7 +2,9 @@
 
 use std::collections::HashSet;
 
-use hexcab_trip::domain::{Refusal, erasure, handover::split_needs, tax_in_fee};
+use hexcab_trip::domain::{
+    Refusal, reassignment::handover::split_needs, records::erasure, tax_in_fee,
+};
 use hexcab_types::{Currency, FeatureSet, Money, Point, id::FleetId};
 
 #[test]

@@ -3,8 +3,8 @@
 use chrono::TimeDelta;
 use hexcab_trip::{
     domain::{
-        Command, Edit, NewPromise, NewTrip, Passenger, PaymentMethod, Place, Refusal, State, Trip,
-        decide,
+        Actor, Command, Edit, NewPromise, NewTrip, Passenger, PaymentMethod, Place, Refusal, State,
+        Trip, decide,
     },
     store::{CommandResult, ExecuteError},
     wire,
@@ -142,7 +142,7 @@ fn what_is_not_edited_stays_as_it_was_however_the_trip_was_ordered() {
     ];
     for trip in all_orders().iter().flat_map(all_states) {
         for chosen in 0..1 << changes.len() {
-            let mut edit = Edit::new(operator(), trip.version);
+            let mut edit = Edit::new(Actor::Operator(operator()), trip.version);
             let mut expected = Trip {
                 version: trip.version + 1,
                 ..trip.clone()
@@ -208,9 +208,9 @@ fn a_booking_becomes_an_order_for_now_only_on_request() {
 }
 
 #[test]
-fn the_payment_changes_until_a_card_has_its_hold_and_a_new_payer_needs_a_quote() {
+fn the_payment_changes_even_with_a_hold_and_a_new_payer_needs_a_quote() {
     let paid_by = |trip: &Trip, method| {
-        let mut edit = Edit::new(operator(), trip.version);
+        let mut edit = Edit::new(Actor::Operator(operator()), trip.version);
         edit.payment_method = Some(method);
         edited(trip, edit).map(|after| after.order.payment_method)
     };
@@ -219,8 +219,8 @@ fn the_payment_changes_until_a_card_has_its_hold_and_a_new_payer_needs_a_quote()
     let billed = trip_after(on_account(rider(1), 1), &[]);
     for (trip, expected) in [
         (trip_in("SCHEDULED"), Ok(PaymentMethod::Cash)),
-        (searching, Err(Refusal::PaymentMethodFixed)),
-        (booked_again, Err(Refusal::PaymentMethodFixed)),
+        (searching, Ok(PaymentMethod::Cash)),
+        (booked_again, Ok(PaymentMethod::Cash)),
         (billed, Err(Refusal::QuoteForAnotherPayer)),
     ] {
         assert_eq!(paid_by(&trip, PaymentMethod::Cash), expected);
@@ -343,8 +343,9 @@ async fn a_declined_card_gives_the_ride_back_to_its_former_way_to_pay() {
     let store = Store::new().await;
     let mut trip = store.en_route(1).await;
     for (method, card) in [(Cash, None), (Card, card(1)), (Card, card(2))] {
-        let mut edit = Edit::new(operator(), trip.version);
-        (edit.payment_method, edit.card, edit.releases_hold) = (Some(method), card, true);
+        let mut edit = Edit::new(Actor::Operator(operator()), trip.version);
+        edit.payment_method = Some(method);
+        edit.card = card;
         trip = store
             .execute(trip.id, Command::Edit(Box::new(edit)))
             .await

@@ -1,16 +1,15 @@
-//! What a driver's positions change of a fee, and the saved positions of metered rides.
+//! What a driver's positions change of a fee.
 
-use hexcab_track::{Fix, Quality};
-use hexcab_trip::domain::{Command, Evidence, Finding, Trip};
+use hexcab_trip::domain::{Evidence, Finding, Submission, Trip};
 
 use crate::fixture::*;
 
 /// The stored trip after this command, which follows ten minutes at the pickup.
-async fn after_waiting(store: &Store, command: Command) -> Trip {
+async fn after_waiting(store: &Store, submission: Submission) -> Trip {
     let trip = store.en_route(1).await;
     store.execute(trip.id, arrive(driver(1))).await.unwrap();
     store.advance(600);
-    let after = store.execute(trip.id, command).await.unwrap();
+    let after = store.execute(trip.id, submission).await.unwrap();
     assert_eq!(store.trips.get(trip.id).await.unwrap(), after);
     after
 }
@@ -60,40 +59,4 @@ async fn the_time_in_which_the_car_was_elsewhere_is_no_waiting() {
             (Finding::Measured, waived.map(usd))
         );
     }
-}
-
-#[tokio::test]
-async fn a_position_is_saved_once_and_until_its_track_is_a_day_old() {
-    let store = Store::new().await;
-    let old = store.en_route(1).await.id;
-    let continued = store.en_route(2).await.id;
-    let fix = |second: i64, speed_cm_s| Fix {
-        quality: Quality::new(12, speed_cm_s, second == 8),
-        ..Fix::new(pickup(), second * 1_000)
-    };
-    let track = [fix(0, u32::MAX), fix(4, 0), fix(8, 950)];
-    let first = [(old, track[2]), (old, track[0]), (continued, track[0])];
-    store.trips.save_positions(&first).await.unwrap();
-    store
-        .trips
-        .save_positions(&track.map(|fix| (old, fix)))
-        .await
-        .unwrap();
-    assert_eq!(store.trips.saved_positions(old).await.unwrap(), track);
-
-    sqlx::query("UPDATE track_positions SET saved_at = now() - interval '25 hours'")
-        .execute(store.pg.pool())
-        .await
-        .unwrap();
-    store
-        .trips
-        .save_positions(&[(continued, track[1])])
-        .await
-        .unwrap();
-    store.trips.delete_old_tracks().await.unwrap();
-    assert_eq!(store.trips.saved_positions(old).await.unwrap(), []);
-    assert_eq!(
-        store.trips.saved_positions(continued).await.unwrap(),
-        track[..2]
-    );
 }

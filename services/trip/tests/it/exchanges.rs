@@ -6,7 +6,10 @@ use hexcab_chassis::Clock;
 use hexcab_proto::trip::v1::{TripEvent, trip_event::Event as PublishedEvent};
 use hexcab_telemetry::metrics::{self, KeyValue};
 use hexcab_trip::{
-    domain::{Command, ProductRules, Refusal, State, Takeover, Trip, decide, exchange as rule},
+    domain::{
+        Command, ProductRules, Refusal, State, Takeover, Trip, decide,
+        reassignment::exchange as rule,
+    },
     events,
     store::{ExecuteError, TripStore},
 };

@@ -4,7 +4,7 @@
 use std::{fmt::Write as _, path::PathBuf};
 
 use chrono::TimeDelta;
-use hexcab_trip::domain::{Canceller, Command, Finding, Trip, decide};
+use hexcab_trip::domain::{Canceller, Command, Finding, Submission, Trip, decide};
 use hexcab_types::Money;
 
 use crate::fixture::*;
@@ -14,7 +14,7 @@ const BEGIN: &str = "<!-- written by the tests of services/trip from domain/canc
 const END: &str = "<!-- end of the table -->\n";
 
 /// What happens to a trip, with the time since the rider requested it.
-type Step = (i64, Command);
+type Step = (i64, Submission);
 
 /// A case: who fails, what happens, and the commands.
 struct Case {
@@ -26,10 +26,10 @@ struct Case {
 /// The driver is four minutes away. Until two minutes after that they are in time.
 fn cases() -> Vec<Case> {
     let case = |fault, what, steps| Case { fault, what, steps };
-    let offer = || (0, offer_to(driver(1)));
-    let accept = || (0, accept(driver(1), 1));
-    let arrive = |after_s| (after_s, arrive(driver(1)));
-    let cancel = |after_s| (after_s, cancel(rider(1)));
+    let offer = || (0, offer_to(driver(1)).into());
+    let accept = || (0, accept(driver(1), 1).into());
+    let arrive = |after_s| (after_s, arrive(driver(1)).into());
+    let cancel = |after_s| (after_s, cancel(rider(1)).into());
     vec![
         case(
             "nobody",
@@ -54,7 +54,12 @@ fn cases() -> Vec<Case> {
         case(
             "the rider",
             "the rider does not come",
-            vec![offer(), accept(), arrive(200), (600, no_show(driver(1)))],
+            vec![
+                offer(),
+                accept(),
+                arrive(200),
+                (600, no_show(driver(1)).into()),
+            ],
         ),
         case(
             "the driver",
@@ -64,7 +69,12 @@ fn cases() -> Vec<Case> {
         case(
             "the driver",
             "the rider does not come to a driver who was late",
-            vec![offer(), accept(), arrive(500), (900, no_show(driver(1)))],
+            vec![
+                offer(),
+                accept(),
+                arrive(500),
+                (900, no_show(driver(1)).into()),
+            ],
         ),
         case(
             "the driver",
@@ -72,7 +82,10 @@ fn cases() -> Vec<Case> {
             vec![
                 offer(),
                 accept(),
-                (180, with_finding(cancel(180).1, Finding::DidNotApproach)),
+                (
+                    180,
+                    with_finding(crate::fixture::cancel(rider(1)), Finding::DidNotApproach),
+                ),
             ],
         ),
         case(
@@ -101,7 +114,7 @@ fn cases() -> Vec<Case> {
             vec![
                 offer(),
                 accept(),
-                (180, Command::Release { driver: driver(1) }),
+                (180, Command::Release { driver: driver(1) }.into()),
             ],
         ),
         case(
@@ -110,13 +123,13 @@ fn cases() -> Vec<Case> {
             vec![
                 offer(),
                 accept(),
-                (180, Command::Cancel(Canceller::PaymentDeclined)),
+                (180, Command::Cancel(Canceller::PaymentDeclined).into()),
             ],
         ),
         case(
             "the company",
             "an operator ends the trip",
-            vec![offer(), accept(), (180, force_end())],
+            vec![offer(), accept(), (180, force_end().into())],
         ),
     ]
 }

@@ -8,7 +8,7 @@ use hexcab_trip::domain::{
     Actor, Assignment, Command, CurrentDriver, Event, Evidence, Exchange, ExchangeLeg,
     ExchangeRules, ExtraRule, Finding, Intervention, NewDestination, NewOffer, NewTime, NewTrip,
     OfferRef, PaymentMethod, Places, Refusal, Rules, Settle, Settlement, StartCode, StartCodeRule,
-    Takeover, Trip, TripLimit, TripLimits, decide, request,
+    Submission, Takeover, Trip, TripLimit, TripLimits, decide, request,
 };
 use hexcab_types::{
     BasisPoints, Billing, BillingField, CityId, Currency, DriverId, ExchangeId, FeatureSet,
@@ -326,14 +326,22 @@ pub fn no_show(driver: DriverId) -> Command {
     Command::NoShow { driver }
 }
 
-pub fn with_evidence(command: Command, evidence: Evidence) -> Command {
-    Command::WithEvidence {
-        command: Box::new(command),
-        evidence,
+pub fn with_evidence(command: Command, evidence: Evidence) -> Submission {
+    Submission {
+        evidence: Some(evidence),
+        ..command.into()
     }
 }
 
-pub fn with_finding(command: Command, finding: Finding) -> Command {
+/// The driver has tapped the step this many seconds after [`start`].
+pub fn tapped(command: Command, seconds: i64) -> Submission {
+    Submission {
+        tapped_at: Some(start() + TimeDelta::seconds(seconds)),
+        ..command.into()
+    }
+}
+
+pub fn with_finding(command: Command, finding: Finding) -> Submission {
     let evidence = Evidence {
         finding,
         ..Evidence::default()

@@ -2,7 +2,7 @@
 
 use hexcab_pg::PgError;
 use hexcab_trip::{
-    domain::{Command, NewPromise, NewTrip, Refusal, Trip, handover::Commission},
+    domain::{Command, Commission, NewPromise, NewTrip, Refusal, Trip},
     store::{
         ExecuteError, TripFilter,
         handovers::{

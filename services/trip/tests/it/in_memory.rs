@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use hexcab_trip::domain::{
     Command, Event, Exchange, NewTrip, Refusal, State, Trip,
-    booking::{self, SearchStart},
-    deadline, decide, exchange, request,
+    booked::booking::{self, SearchStart},
+    deadline, decide,
+    reassignment::exchange,
+    request,
 };
 use hexcab_types::{DriverId, RiderId, Timestamp, TripId};
 

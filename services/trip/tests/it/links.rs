@@ -7,7 +7,7 @@ use hexcab_proto::trip::v1::{self as proto, link_service_server::LinkService as 
 use hexcab_trip::{
     domain::{
         Command, State,
-        link::{self, LinkEnd, LinkKind},
+        records::link::{self, LinkEnd, LinkKind},
     },
     grpc::links::LinkApi,
     text_offers::TextOffers,

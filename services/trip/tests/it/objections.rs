@@ -3,7 +3,7 @@
 use hexcab_trip::{
     domain::{
         Trip,
-        objection::{Claim, ObjectionRefusal, Objector, disputed_amount},
+        records::objection::{Claim, ObjectionRefusal, Objector, disputed_amount},
     },
     store::{Decided, Decision, Objected, Objection, ObjectionFilter, ObjectionState},
 };

@@ -3,7 +3,7 @@
 use hexcab_proto::trip::v1::{self as proto, State, trip_event::Event};
 use hexcab_trip::domain::{
     Actor, PaymentMethod, Rules,
-    street::{self, StreetRide},
+    order::street::{self, StreetRide},
 };
 use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims, QuoteId, Stop};
 use tonic::{Response, Status};

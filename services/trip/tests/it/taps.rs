@@ -1,20 +1,13 @@
 //! Steps that arrive later than the driver has tapped them.
 
 use chrono::TimeDelta;
-use hexcab_trip::domain::{Command, State};
+use hexcab_trip::domain::State;
 use hexcab_types::Timestamp;
 
 use crate::fixture::*;
 
 fn after(seconds: i64) -> Timestamp {
     start() + TimeDelta::seconds(seconds)
-}
-
-fn tapped(command: Command, seconds: i64) -> Command {
-    Command::Tapped {
-        command: Box::new(command),
-        at: after(seconds),
-    }
 }
 
 #[tokio::test]

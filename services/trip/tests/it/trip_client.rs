@@ -11,7 +11,7 @@ use std::{
 use hexcab_pg::PgError;
 use hexcab_proto::{convert, trip::v1 as proto};
 use hexcab_trip::{
-    domain::{Actor, Command, Exchange, NewPromise, NewTime, NewTrip, Trip},
+    domain::{Actor, Exchange, NewPromise, NewTime, NewTrip, Submission, Trip},
     store::{CommandResult, ExchangeResult, ExecuteError, TripStore},
     wire,
 };
@@ -41,9 +41,11 @@ impl TripClient {
         &self,
         key: RequestKey,
         id: TripId,
-        command: Command,
+        submission: impl Into<Submission>,
     ) -> Result<Trip, ExecuteError> {
-        let executed = until_not_contended(async || self.0.execute(key, id, command.clone()).await);
+        let submission = submission.into();
+        let executed =
+            until_not_contended(async || self.0.execute(key, id, submission.clone()).await);
         self.trip(executed.await?).await
     }
 
@@ -63,12 +65,12 @@ impl TripClient {
         id: TripId,
         new: NewTime,
     ) -> Result<Trip, ExecuteError> {
-        let moved = until_not_contended(async || self.0.move_to(key, id, new.clone()).await);
+        let moved = until_not_contended(async || self.0.move_to(key, id, new.clone(), None).await);
         self.trip(moved.await?).await
     }
 
     pub async fn call(&self, key: RequestKey, id: TripId, by: Actor) -> Result<Trip, ExecuteError> {
-        let called = until_not_contended(async || self.0.call(key, id, by).await);
+        let called = until_not_contended(async || self.0.call(key, id, by, None).await);
         self.trip(called.await?).await
     }
 

@@ -2,7 +2,7 @@
 
 use chrono::TimeDelta;
 use hexcab_trip::{
-    domain::{NewTrip, Passenger, Place, Places, search_text::SearchText},
+    domain::{NewTrip, Passenger, Place, Places, records::search_text::SearchText},
     store::TripQuery,
 };
 use hexcab_types::{FeatureSet, Page, QuoteClaims, TripId, id::FleetId};

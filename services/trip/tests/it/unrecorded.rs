@@ -99,10 +99,7 @@ async fn after_a_reassignment_only_a_start_from_a_dead_spot_counts() {
         let id = store.en_route(1).await.id;
         store.execute(id, reassign()).await.unwrap();
         store.advance(600);
-        let tapped = Command::Tapped {
-            command: Box::new(start_ride(driver(1))),
-            at: start() + chrono::TimeDelta::seconds(600 - age_s),
-        };
+        let tapped = tapped(start_ride(driver(1)), 600 - age_s);
         assert_eq!(state_or_reason(&store.execute(id, tapped).await), expected);
     }
 }

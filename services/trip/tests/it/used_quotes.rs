@@ -69,18 +69,14 @@ async fn a_change_that_was_checked_against_a_replaced_quote_can_be_retried() {
     let by = Actor::Rider(rider(1));
     let new = new_time(&trip, rider(1), 1200);
     for result in [
-        store.trips.move_checked(key, trip.id, new, outdated).await,
-        store.trips.call_checked(key, trip.id, by, outdated).await,
+        store.trips.0.move_to(key, trip.id, new, outdated).await,
+        store.trips.0.call(key, trip.id, by, outdated).await,
     ] {
         let is_stale = matches!(result, Err(ExecuteError::Refused(Refusal::TripChanged)));
         assert!(is_stale, "{result:?}");
     }
     let present = Some(moved.order.quote);
-    store
-        .trips
-        .call_checked(key, trip.id, by, present)
-        .await
-        .unwrap();
+    store.trips.0.call(key, trip.id, by, present).await.unwrap();
 }
 
 #[tokio::test]

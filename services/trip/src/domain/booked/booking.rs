@@ -19,12 +19,9 @@ use hexcab_cities::punctuality::reserved_time;
 use hexcab_types::{DriverId, Point, Timestamp};
 
 use crate::domain::{
-    Acceptance, Arrival, Command, Deadline, Event, NewOffer, Offer, Order, Refusal, Rules, State,
-    Trip,
+    Acceptance, Arrival, Booking, Command, Deadline, Event, NewOffer, NewPromise, Offer, Order,
+    Promise, PromiseEnd, Refusal, Rules, State, Trip,
 };
-
-// Released paths.
-pub use crate::domain::{Booking, NewPromise, Promise, PromiseEnd};
 
 /// How long before the search the reminders are sent.
 const REMIND_BEFORE: TimeDelta = TimeDelta::minutes(40);
@@ -198,17 +195,7 @@ pub fn end_promise(
 }
 
 pub fn promised_driver(trip: &Trip) -> Option<DriverId> {
-    match &trip.state {
-        State::Scheduled(booking) => booking.promise.as_ref().map(|promise| promise.driver),
-        State::Requested
-        | State::Offered(_)
-        | State::EnRoute(_)
-        | State::Arrived(_)
-        | State::InProgress(_)
-        | State::Completed { .. }
-        | State::Cancelled { .. }
-        | State::Expired { .. } => None,
-    }
+    Some(trip.state.booking()?.promise.as_ref()?.driver)
 }
 
 /// The commands that give the trip to the driver, in order. A trip that another driver promised is

@@ -28,16 +28,7 @@ pub fn move_to(
 ) -> Result<Event, Refusal> {
     let order = &trip.order;
     let quote = &new.quote;
-    if quote.rider != order.rider {
-        return Err(Refusal::NotYourQuote);
-    }
-    if quote.quote == order.quote {
-        return Err(Refusal::QuoteUsed);
-    }
-    order.ensure_quote_is(quote.former)?;
-    if now > quote.expires_at {
-        return Err(Refusal::QuoteExpired);
-    }
+    order.check_new_quote(quote, now)?;
     let (_, needs) = handover::split_needs(&quote.needs);
     let is_same_ride = (&quote.city, &quote.product, quote.pickup, quote.dropoff)
         == (&order.city, &order.product, order.pickup, order.dropoff)

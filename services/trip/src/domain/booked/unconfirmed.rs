@@ -7,7 +7,8 @@
 use hexcab_types::{OperatorId, Timestamp};
 
 use crate::domain::{
-    Canceller, Command, Edit, Event, PaymentMethod, Refusal, Rules, State, Trip, decide::decide,
+    Actor, Canceller, Command, Edit, Event, PaymentMethod, Refusal, Rules, State, Trip,
+    decide::decide,
 };
 
 pub fn note(trip: &Trip, rules: &Rules, now: Timestamp) -> Result<Event, Refusal> {
@@ -39,7 +40,7 @@ pub fn pay_in_car(
 
 /// Whether a declined hold belongs to a card that an edit has chosen, or has given up.
 pub(crate) fn has_edited_payment(trip: &Trip) -> bool {
-    trip.course.card_edit.is_some() || trip.order.payment_method != PaymentMethod::Card
+    trip.card_edit.is_some() || trip.order.payment_method != PaymentMethod::Card
 }
 
 /// The ride stays as it was: it goes back to its former card, or is paid in the car again.
@@ -48,15 +49,14 @@ pub(crate) fn decline_edited_card(
     rules: &Rules,
     now: Timestamp,
 ) -> Result<Event, Refusal> {
-    let edit = trip.course.card_edit.ok_or(Refusal::PaymentMethodFixed)?;
+    let edit = trip.card_edit.ok_or(Refusal::PaymentMethodFixed)?;
     if let Some(held) = edit.held_card
         && !matches!(trip.state, State::InProgress(_))
     {
         let back = Edit {
             payment_method: Some(PaymentMethod::Card),
             card: held.card,
-            releases_hold: true,
-            ..Edit::new(edit.operator, trip.version)
+            ..Edit::new(Actor::Operator(edit.operator), trip.version)
         };
         return decide(trip, &Command::Edit(Box::new(back)), rules, now);
     }

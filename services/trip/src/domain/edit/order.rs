@@ -41,16 +41,7 @@ fn set<T: Clone>(field: &mut T, value: Option<&T>) {
 }
 
 fn requoted(order: &Order, quote: &QuoteClaims, now: Timestamp) -> Result<Order, Refusal> {
-    if quote.rider != order.rider {
-        return Err(Refusal::NotYourQuote);
-    }
-    if quote.quote == order.quote {
-        return Err(Refusal::QuoteUsed);
-    }
-    order.ensure_quote_is(quote.former)?;
-    if now > quote.expires_at {
-        return Err(Refusal::QuoteExpired);
-    }
+    order.check_new_quote(quote, now)?;
     if quote.city != order.city
         || quote.price.currency != order.fare.currency
         || quote.replaces.is_some()
@@ -142,10 +133,6 @@ fn set_payment(order: &mut Order, trip: &Trip, edit: &Edit, rules: &Rules) -> Re
     }
     if (order.payment_method, order.card) != (before.payment_method, before.card) {
         rules.check_payment_method(order.payment_method)?;
-        let stays_in_car = before.payment_method.is_in_car() && order.payment_method.is_in_car();
-        if new_time::held_since(trip).is_some() && !stays_in_car && !edit.releases_hold {
-            return Err(Refusal::PaymentMethodFixed);
-        }
     }
     let is_quoted = match &edit.quote {
         Some(quote) => quote.customer == order.customer(),

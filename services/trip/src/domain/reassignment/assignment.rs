@@ -7,11 +7,9 @@
 use hexcab_types::{OperatorId, Timestamp};
 
 use crate::domain::{
-    Acceptance, Arrival, Command, Event, Intervention, Offer, Refusal, Rules, State, Trip, offer,
+    Acceptance, Arrival, Assignment, Command, Event, Intervention, Offer, Refusal, Rules, State,
+    Trip, offer,
 };
-
-// Released paths.
-pub use crate::domain::Assignment;
 
 /// The commands that give the trip to the driver, in order.
 ///

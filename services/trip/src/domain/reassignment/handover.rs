@@ -6,10 +6,7 @@
 
 use hexcab_types::{Feature, FeatureSet, Timestamp, id::FleetId};
 
-use crate::domain::{Booking, Event, Refusal, Rules, State, Trip, booked::schedule};
-
-// Released paths.
-pub use crate::domain::{command::Acceptor, trip::Commission};
+use crate::domain::{Acceptor, Booking, Event, Refusal, Rules, State, Trip, booked::schedule};
 
 /// How the need for a car of a fleet begins.
 const PREFIX: &str = "fleet:";

@@ -13,7 +13,7 @@ use tonic::Status;
 use crate::{
     domain::{Command, NewTime},
     store::{BookingAction, BookingChange},
-    wire::evidence::with_evidence,
+    wire::evidence::submission,
 };
 
 pub(crate) fn booking_change(
@@ -28,16 +28,19 @@ pub(crate) fn booking_change(
             BookingChange {
                 key: request_key("CancelTrip", &request.request_id, &request)?,
                 trip: super::trip(&request.name)?,
-                action: BookingAction::End(Box::new(with_evidence(command, evidence)?)),
+                action: BookingAction::End(Box::new(submission(command, evidence, None)?)),
             }
         }
         Some(Change::ForceEnd(request)) => BookingChange {
             key: request_key("ForceEndTrip", &request.request_id, &request)?,
             trip: super::trip(&request.name)?,
-            action: BookingAction::End(Box::new(Command::ForceEnd {
-                operator: name(&request.operator, "operator")?,
-                note: super::note(&request.note)?,
-            })),
+            action: BookingAction::End(Box::new(
+                Command::ForceEnd {
+                    operator: name(&request.operator, "operator")?,
+                    note: super::note(&request.note)?,
+                }
+                .into(),
+            )),
         },
         Some(Change::Move(mut request)) => {
             let checked_quote =

@@ -134,6 +134,7 @@ pub fn driver_settlement(request: &proto::CompleteTripRequest) -> Result<Settlem
     Ok(Settlement {
         metered_tax: request.metered_tax_bp.map(tax_rate).transpose()?,
         paid_with: paid_in_car(request.paid_with, "paid_with")?,
+        is_unpaid: request.is_unpaid,
         ..settlement(request.metered.clone(), &request.extras)?
     })
 }

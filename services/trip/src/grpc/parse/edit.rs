@@ -8,21 +8,19 @@ use hexcab_proto::{
     convert::{FieldError, name, optional_name, request_key},
     trip::v1 as proto,
 };
-use hexcab_types::{OperatorId, RequestKey, TripId};
+use hexcab_types::{RequestKey, TripId};
 use tonic::Status;
-use uuid::Uuid;
 
 use super::{details, driver_note, payment_method, quote};
-use crate::domain::{Edit, PaymentMethod};
+use crate::domain::{Actor, Edit, PaymentMethod};
 
 pub fn edits(
     mut request: proto::EditTripsRequest,
     quotes: &Verifier,
 ) -> Result<(RequestKey, Vec<(TripId, Edit)>), Status> {
-    let rider = optional_name(&request.rider, "rider")?;
-    let operator = match rider {
-        Some(_) => OperatorId::from(Uuid::nil()),
-        None => name(&request.operator, "operator")?,
+    let by = match optional_name(&request.rider, "rider")? {
+        Some(rider) => Actor::Rider(rider),
+        None => Actor::Operator(name(&request.operator, "operator")?),
     };
     let mut trips = HashSet::new();
     let mut edits = Vec::new();
@@ -31,28 +29,22 @@ pub fn edits(
         if !trips.insert(trip) {
             return Err(FieldError::new("edits", "names a trip twice").into());
         }
-        edits.push((
-            trip,
-            Edit {
-                rider,
-                ..edit(given, operator, quotes)?
-            },
-        ));
+        edits.push((trip, edit(given, by, quotes)?));
         // Identity may refuse the payer by the time of a retry, which must still get its result.
         given.billing = None;
+        // The hashes of stored requests leave this field out, too.
         given.releases_hold = false;
     }
     let key = request_key("EditTrips", &request.request_id, &request)?;
     Ok((key, edits))
 }
 
-fn edit(given: &proto::TripEdit, operator: OperatorId, quotes: &Verifier) -> Result<Edit, Status> {
+fn edit(given: &proto::TripEdit, by: Actor, quotes: &Verifier) -> Result<Edit, Status> {
     if given.version < 1 {
         return Err(FieldError::new("version", "is required").into());
     }
-    let mut edit = Edit::new(operator, given.version);
+    let mut edit = Edit::new(by, given.version);
     edit.is_for_now = given.is_for_now;
-    edit.releases_hold = given.releases_hold;
     edit.waits_for_call = given.waits_for_call;
     edit.note = given.note.as_deref().map(driver_note).transpose()?;
     if !given.quote_token.is_empty() {

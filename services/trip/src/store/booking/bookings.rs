@@ -11,9 +11,9 @@ use sqlx::{PgConnection, Postgres, QueryBuilder};
 use crate::{
     domain::{Command, NewPromise, NewTime, PromiseEnd, Refusal, Trip, booked::booking},
     store::{
-        CommandResult, ExecuteError, fetch,
+        CommandResult, ExecuteError,
         postgres::{TransactionResult, TripStore},
-        requests,
+        requests::{self, Claim},
         row::{TripRow, columns},
         trip_limit::rider_lock::lock_and_count,
     },
@@ -75,12 +75,10 @@ impl TripStore {
         let new = &new;
         let result = self.pg.idempotent("trip.promise", |mut tx| async move {
             let now = self.clock.now();
-            let (claimed, trip) = fetch::claim_and_fetch(&mut tx, key, id, now).await?;
-            if !claimed {
-                let result = requests::replay(&mut tx, key).await?;
-                return Ok(result.map(|result| (result, None)));
-            }
-            let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+            let trip = match requests::claim_trip(&mut tx, key, id, now).await? {
+                Claim::New(trip) => trip,
+                Claim::Repeated(result) => return Ok(result),
+            };
             // No constraint compares the times of two trips. Two promises at the same moment
             // conflict because both read here in a SERIALIZABLE transaction.
             let others = rides_of(&mut tx, new.driver).await?;
@@ -94,24 +92,12 @@ impl TripStore {
     }
 
     /// Moves a booked trip to another pickup time. The driver who promised it is asked again, or
-    /// loses it if they have another ride then.
+    /// loses it if they have another ride then. With `checked_quote`, the trip must still have that
+    /// quote.
     ///
     /// # Errors
-    /// See [`ExecuteError`]. A refusal is stored under the key.
+    /// See [`ExecuteError`]. A refusal is stored under the key, except for `TRIP_CHANGED`.
     pub async fn move_to(
-        &self,
-        key: RequestKey,
-        id: TripId,
-        new: NewTime,
-    ) -> Result<CommandResult, ExecuteError> {
-        self.move_checked(key, id, new, None).await
-    }
-
-    /// Like [`Self::move_to`], if the trip still has the quote that the caller has checked.
-    ///
-    /// # Errors
-    /// See [`ExecuteError`]. `TRIP_CHANGED` is not stored under the key.
-    pub async fn move_checked(
         &self,
         key: RequestKey,
         id: TripId,
@@ -138,12 +124,10 @@ impl TripStore {
         let is_by_operator = new.operator.is_some();
         let command = &Command::Move(Box::new(new.clone()));
         let now = self.clock.now();
-        let (claimed, trip) = fetch::claim_and_fetch(conn, key, id, now).await?;
-        if !claimed {
-            let result = requests::replay(conn, key).await?;
-            return Ok(result.map(|result| (result, None)));
-        }
-        let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+        let trip = match requests::claim_trip(conn, key, id, now).await? {
+            Claim::New(trip) => trip,
+            Claim::Repeated(result) => return Ok(result),
+        };
         trip.order.ensure_quote_is(checked_quote)?;
         let counted = lock_and_count(conn, trip.order.rider).await?;
         let driver = booking::promised_driver(&trip);

@@ -12,30 +12,21 @@ use crate::{
         },
     },
     store::{
-        CommandResult, ExecuteError, fetch, postgres::TripStore, records::blocks, requests,
+        CommandResult, ExecuteError, fetch,
+        postgres::TripStore,
+        records::blocks,
+        requests::{self, Claim},
         trip_limit::rider_lock::lock_and_count,
     },
 };
 
 impl TripStore {
     /// Begins the search for the driver of a booked trip.
+    /// With `checked_quote`, the trip must still have that quote.
     ///
     /// # Errors
-    /// See [`ExecuteError`]. A refusal is stored under the key.
+    /// See [`ExecuteError`]. A refusal is stored under the key, except for `TRIP_CHANGED`.
     pub async fn call(
-        &self,
-        key: RequestKey,
-        id: TripId,
-        by: Actor,
-    ) -> Result<CommandResult, ExecuteError> {
-        self.call_checked(key, id, by, None).await
-    }
-
-    /// Like [`Self::call`], if the trip still has the quote that the caller has checked.
-    ///
-    /// # Errors
-    /// See [`ExecuteError`]. `TRIP_CHANGED` is not stored under the key.
-    pub async fn call_checked(
         &self,
         key: RequestKey,
         id: TripId,
@@ -46,12 +37,10 @@ impl TripStore {
         let is_by_operator = matches!(by, Actor::Operator(_));
         let result = self.pg.idempotent("trip.call", |mut tx| async move {
             let now = self.clock.now();
-            let (claimed, trip) = fetch::claim_and_fetch(&mut tx, key, id, now).await?;
-            if !claimed {
-                let result = requests::replay(&mut tx, key).await?;
-                return Ok(result.map(|result| (result, None)));
-            }
-            let trip = trip.ok_or(ExecuteError::NoSuchTrip)?;
+            let trip = match requests::claim_trip(&mut tx, key, id, now).await? {
+                Claim::New(trip) => trip,
+                Claim::Repeated(result) => return Ok(result),
+            };
             trip.order.ensure_quote_is(checked_quote)?;
             let counted = lock_and_count(&mut tx, trip.order.rider).await?;
             let start = if let Some(driver) = booking::promised_driver(&trip)

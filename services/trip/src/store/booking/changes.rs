@@ -6,7 +6,7 @@ use hexcab_types::{QuoteId, RequestKey, TripId};
 use sqlx::{Connection as _, PgConnection};
 
 use crate::{
-    domain::{Command, NewTime},
+    domain::{NewTime, Submission},
     store::{
         CommandResult, ExecuteError, guards,
         postgres::{TransactionResult, TripStore},
@@ -20,7 +20,7 @@ pub(crate) struct BookingChange {
 }
 
 pub(crate) enum BookingAction {
-    End(Box<Command>),
+    End(Box<Submission>),
     Move {
         to: Box<NewTime>,
         checked_quote: Option<QuoteId>,
@@ -63,8 +63,8 @@ impl TripStore {
         let BookingChange { key, trip, action } = change;
         let mut savepoint = conn.begin().await?;
         let result = match action {
-            BookingAction::End(command) => {
-                self.claim_and_execute(&mut savepoint, key, *trip, command)
+            BookingAction::End(submission) => {
+                self.claim_and_execute(&mut savepoint, key, *trip, submission)
                     .await
             }
             BookingAction::Move { to, checked_quote } => {

@@ -6,7 +6,7 @@ use hexcab_types::DriverId;
 
 use super::bookings::rides_of;
 use crate::{
-    domain::{Command, PromiseEnd, booked::booking, order::street},
+    domain::{Command, PromiseEnd, Submission, booked::booking, order::street},
     store::{
         ExecuteError,
         postgres::{CONSUMER, TripStore},
@@ -37,8 +37,14 @@ impl TripStore {
                         continue;
                     };
                     ended.extend(
-                        self.apply_command(&mut tx, trip, &command, self.clock.now(), None)
-                            .await?,
+                        self.apply_command(
+                            &mut tx,
+                            trip,
+                            Submission::from(&command),
+                            self.clock.now(),
+                            None,
+                        )
+                        .await?,
                     );
                 }
                 Ok(ended)

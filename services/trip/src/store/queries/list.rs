@@ -2,7 +2,7 @@
 //! no decision uses it.
 
 use hexcab_pg::push_page;
-use hexcab_types::{OperatorId, PageToken, Timestamp, TripId};
+use hexcab_types::{PageToken, Timestamp, TripId};
 use sqlx::{PgPool, Postgres, QueryBuilder};
 use uuid::Uuid;
 
@@ -28,7 +28,6 @@ pub async fn get(pool: &PgPool, id: TripId) -> Result<Trip, ExecuteError> {
 pub async fn list(
     pool: &PgPool,
     filter: &TripFilter,
-    booked_by: Option<OperatorId>,
 ) -> Result<(Vec<Trip>, Option<PageToken>), ExecuteError> {
     let mut states = filter.states.iter();
     let is_active = !filter.states.is_empty() && states.all(|state| ACTIVE.contains(state));
@@ -49,7 +48,7 @@ pub async fn list(
     if let Some(trip) = filter.trip {
         query.push(" AND t.id = ").push_bind(trip.uuid());
     }
-    if let Some(operator) = booked_by {
+    if let Some(operator) = filter.booked_by {
         query.push(" AND t.booked_by = ").push_bind(operator.uuid());
     }
     if let Some(city) = &filter.city {

@@ -45,7 +45,6 @@ impl TripStore {
                 let (trips, next) = trips_of(&mut tx, person, page).await?;
                 erase_events(&mut tx, &trips, person, erase_event).await?;
                 erase_rows(&mut tx, &trips, person).await?;
-                erase_tracks(&mut tx, &trips).await?;
                 Ok::<_, ExecuteError>(next)
             });
             page.after = next.await?;
@@ -88,14 +87,6 @@ async fn trips_of(
         id: last.id,
     });
     Ok((trips, next))
-}
-
-async fn erase_tracks(tx: &mut Tx, trips: &[Places]) -> Result<(), ExecuteError> {
-    sqlx::query("DELETE FROM track_positions WHERE trip = ANY ($1)")
-        .bind(trips.iter().map(|trip| trip.id).collect::<Vec<Uuid>>())
-        .execute(&mut **tx)
-        .await?;
-    Ok(())
 }
 
 async fn erase_events(
