@@ -9,7 +9,6 @@ const SHIFT_MIN_MS: i64 = 4 * 3_600_000;
 
 /// Amounts are means per day, in minor units.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Earnings {
     /// With surge and tax.
     pub riders_pay_minor: i64,

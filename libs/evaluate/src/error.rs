@@ -1,11 +1,9 @@
 //! Why an evaluation cannot run.
 
 use chrono::{NaiveDate, NaiveDateTime, NaiveTime};
-use hexcab_cities::replay::ReplayError;
+use hexcab_cities::{ForecastError, replay::ReplayError};
 use hexcab_matching::PolicyError;
 use hexcab_road::GraphError;
-
-use crate::forecast::ForecastError;
 
 /// An evaluation that cannot be run.
 #[derive(Debug, thiserror::Error)]

@@ -11,17 +11,17 @@ use std::{collections::HashMap, sync::Arc};
 use chrono::NaiveDate;
 use hexcab_cities::{
     City,
-    forecast::{self, Rates, Zone},
+    forecast::{self, Rates, Zone, day_time},
     replay::Ride,
 };
 use hexcab_market::zone_map::ZoneMap;
 use hexcab_matching::reposition::Travel;
 use hexcab_types::Cell;
 
-pub use hexcab_cities::ForecastError;
+use hexcab_cities::ForecastError;
 
 use crate::{
-    recording::{Recording, day_time},
+    recording::Recording,
     scenario::{PlanePoint, RoadNetwork, plane_distance_m},
 };
 

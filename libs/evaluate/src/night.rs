@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 pub use choices::{Choice, ChoiceEffect, MarketFigures};
 pub(crate) use gain::USUAL_REPOSITIONING;
-pub use gain::{Gain, Service, with_exchanges_and_suggestions, with_suggestions};
+pub use gain::{Gain, Service, with_suggestions};
 
 /// More rides gain about a second, and need more memory than the worker has.
 const RIDES_MAX: usize = 100_000;
@@ -67,6 +67,16 @@ pub struct Learned {
     pub times: Option<LearnedTimes>,
     pub forecast: Option<Forecast>,
     pub report: NightReport,
+    days: Option<gain::LastDays>,
+}
+
+impl Learned {
+    /// Simulates the last days with each choice that the owner has not switched on.
+    pub fn estimate_choices(&self, city: &City) -> Vec<ChoiceEffect> {
+        self.days
+            .as_ref()
+            .map_or_else(Vec::new, |days| choices::estimate(city, days))
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -98,21 +108,7 @@ impl Comparison {
 
 impl Night<'_> {
     /// The trips can be in any order.
-    pub fn learn(self, trips: Vec<PastTrip>) -> Learned {
-        self.learn_with_days(trips).0
-    }
-
-    /// Like [`Self::learn`], with the effects of what the owner has not switched on.
-    pub fn learn_with_choices(self, trips: Vec<PastTrip>) -> (Learned, Vec<ChoiceEffect>) {
-        let city = self.city;
-        let (learned, days) = self.learn_with_days(trips);
-        (
-            learned,
-            days.map_or_else(Vec::new, |days| choices::estimate(city, &days)),
-        )
-    }
-
-    fn learn_with_days(self, mut trips: Vec<PastTrip>) -> (Learned, Option<gain::LastDays>) {
+    pub fn learn(self, mut trips: Vec<PastTrip>) -> Learned {
         trips.sort_by_key(|trip| trip.wanted_at);
         let city = self.city;
         let rides = direct_rides(city, &trips);
@@ -144,7 +140,7 @@ impl Night<'_> {
         let forecast = forecast.flatten();
         let has_forecast = forecast.is_some() || self.forecast.is_some();
         let days = gain::LastDays::new(&history, graph);
-        let learned = Learned {
+        Learned {
             times,
             forecast,
             report: NightReport {
@@ -157,8 +153,8 @@ impl Night<'_> {
                     .filter(|_| has_forecast)
                     .and_then(|days| gain::estimate(city, days)),
             },
-        };
-        (learned, days)
+            days,
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use chrono::NaiveDate;
-pub use hexcab_cities::forecast::{day_of, day_time};
+use hexcab_cities::forecast::day_of;
 use hexcab_cities::{
     City,
     replay::{self, ReplayError, Ride, Shift},

@@ -10,28 +10,27 @@ mod sample;
 use std::path::PathBuf;
 
 use chrono::NaiveDate;
-use hexcab_cities::{City, replay::LastPositions};
+use hexcab_cities::{City, ForecastError, forecast::day_time, replay::LastPositions};
 use hexcab_market::people::{Assumptions, BusyPlaces};
 use hexcab_road::RoadGraph;
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
 
 use crate::{
-    earnings::Earnings,
-    forecast::{Forecast, ForecastError},
+    error::EvaluateError,
+    forecast::Forecast,
     part::Part,
-    recording::{Recording, day_time},
+    recording::Recording,
     scenario::{RoadNetwork, Scenario},
     sim::Market,
 };
 use report::ResultTable;
 
 pub use self::sample::PerfectKnowledge;
-pub use crate::error::EvaluateError;
 pub(crate) use city_day::CityDay;
 pub(crate) use parallel::in_parallel;
 pub use parameters::{Evaluation, Setting};
-pub use report::{DayFigures, Report, ReportLine};
+pub use report::{Report, ReportLine};
 pub(crate) use sample::{DaySample, PreparedPolicy, policy_of};
 
 /// A day with less than this share of the median number of rides is incomplete, such as the first
@@ -164,19 +163,6 @@ impl Evaluator {
         evaluation: &Evaluation,
         progress: &mut dyn FnMut(&str),
     ) -> Result<Report, EvaluateError> {
-        self.run_with_earnings(evaluation, progress)
-            .map(|(report, _)| report)
-    }
-
-    /// Like [`Self::run`], with the earnings of each line of the report.
-    ///
-    /// # Errors
-    /// See there.
-    pub fn run_with_earnings(
-        &self,
-        evaluation: &Evaluation,
-        progress: &mut dyn FnMut(&str),
-    ) -> Result<(Report, Vec<Earnings>), EvaluateError> {
         let prepared_policies = evaluation
             .policies
             .iter()
@@ -233,8 +219,7 @@ impl Evaluator {
                 }
             }
         }
-        let earnings = results.earnings();
-        Ok((results.report(evaluation, forecast_from), earnings))
+        Ok(results.report(evaluation, forecast_from))
     }
 
     /// The forecast for a day and the days that it uses, if a policy needs one.

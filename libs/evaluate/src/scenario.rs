@@ -15,8 +15,6 @@ use hexcab_types::{Point, Timestamp};
 use rand::{RngExt as _, SeedableRng as _, seq::SliceRandom as _};
 use rand_chacha::ChaCha8Rng;
 
-use crate::landmarks::Landmarks;
-
 /// The part of a recorded ride in which the rider boards and pays, in milliseconds.
 pub const BOARDING_MS: u32 = 60_000;
 
@@ -35,8 +33,6 @@ pub struct RoadNetwork {
     pub graph: RoadGraph,
     /// The driving times between junctions.
     pub labels: HubLabels,
-    /// The lower bounds for driving times.
-    pub landmarks: Landmarks,
     /// The junctions as points on a plane, in metres.
     pub nodes: Vec<PlanePoint>,
     /// The highest speed of any street, in metres per millisecond.
@@ -60,7 +56,6 @@ impl RoadNetwork {
         let fastest_m_ms = (graph.fastest_m_s() / 1_000.0) as f32;
         Self {
             graph,
-            landmarks: Landmarks::new(&labels),
             labels,
             nodes,
             fastest_m_ms,
@@ -156,19 +151,7 @@ pub struct Trip {
     pub metres: f32,
 }
 
-impl Trip {
-    /// A junction next to the destination.
-    pub fn end_node(&self) -> u32 {
-        self.dropoff
-            .street_point
-            .leave
-            .iter()
-            .flatten()
-            .map(|end| end.node)
-            .next()
-            .unwrap_or_default()
-    }
-}
+impl Trip {}
 
 /// A cab's shift.
 #[derive(Debug, Clone, Copy)]

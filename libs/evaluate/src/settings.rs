@@ -5,8 +5,7 @@
 
 use std::{fmt, str::FromStr};
 
-use crate::run::Evaluation;
-pub use crate::run::Setting;
+use crate::run::{Evaluation, Setting};
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SettingError {

@@ -78,8 +78,6 @@ pub struct DayResult {
     pub online_ms: i64,
     /// The real time for planning each window, including lookups, in microseconds.
     pub window_us: Vec<u32>,
-    /// The real time for planning suggestions, in microseconds.
-    pub moves_us: u64,
     /// The number of suggestions that drivers followed.
     pub moves: usize,
     /// How often an exchange left a driver without a trip.
@@ -344,11 +342,7 @@ impl Sim<'_> {
             Event::Refused { cab, trip } => self.refused(cab, trip),
             Event::Accepted { cab, trip } => self.accepted(cab, trip),
             Event::Window => self.window(),
-            Event::Moves => {
-                let start = Instant::now();
-                self.suggest_moves();
-                self.day_result.moves_us += start.elapsed().as_micros() as u64;
-            }
+            Event::Moves => self.suggest_moves(),
         }
     }
 

@@ -38,7 +38,6 @@ const LAST_CALL_S: f64 = 30.0;
 
 /// The time from an order to the end of the wait, in seconds.
 #[derive(Debug, Clone, Copy, PartialEq)]
-#[non_exhaustive]
 pub enum Wait {
     GaveUp(f64),
     /// The car arrived, or somebody else ended the trip.

@@ -35,7 +35,6 @@ const DEFAULT: Assumptions = Assumptions {
 
 #[derive(Debug, Clone, Copy, PartialEq, Args)]
 #[command(next_help_heading = "Assumptions about riders and drivers")]
-#[non_exhaustive]
 pub struct Assumptions {
     /// Half of the riders cancel if no car has arrived after this time
     #[arg(long, value_name = "MINUTES", default_value_t = DEFAULT.median_patience, value_parser = minutes)]
@@ -133,7 +132,6 @@ pub struct Rider {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SuggestionResponse {
     pub follows: bool,
     /// Whether the driver tells dispatch.

@@ -37,7 +37,7 @@ impl ZoneMap {
     }
 
     pub fn zone_of(&self, point: Point) -> u32 {
-        let nearest = self.tree.nearest_neighbor(&flat(self.points[0], point));
+        let nearest = self.tree.nearest_neighbor(flat(self.points[0], point));
         nearest.map_or(0, |zone| zone.data)
     }
 

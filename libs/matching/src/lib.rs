@@ -1,8 +1,8 @@
 //! Matches drivers with riders. The input is a window of open requests with their candidate
 //! drivers, the output is a plan.
 //!
-//! - [`window`]: the input and output of a policy
-//! - [`mod@policy`]: the [`Policy`] trait, its options, and the policies: [`Nearest`], [`Batched`],
+//! - `window`: the input and output of a policy
+//! - `policy`: the [`Policy`] trait, its options, and the policies: [`Nearest`], [`Batched`],
 //!   [`Swaps`], [`Chained`]
 //! - [`PolicyChoice`]: parses policy names such as `swaps+flow`
 //! - [`mod@reposition`]: suggests where idle drivers should wait
@@ -23,11 +23,11 @@
 
 pub mod assignment;
 mod choice;
-pub mod policy;
+mod policy;
 pub mod reposition;
 mod row;
 pub mod switchback;
-pub mod window;
+mod window;
 
 pub use choice::PolicyChoice;
 pub use policy::{

@@ -30,7 +30,7 @@ pub const GROUP: &str = "dispatch";
 /// Maximum number of decision events that wait to be published. More are dropped.
 const DECISION_QUEUE_MAX: usize = 4_096;
 
-/// The process of this service: `hexcab service dispatch` or `hexcab-dispatch`.
+/// The process of this service: `hexcab service dispatch`.
 pub const SERVICE: Service<Config> = Service {
     name: "dispatch",
     about: "matches riders with drivers",
@@ -99,7 +99,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     CityList::new(&config.cities, config.city_list.as_deref())
         .serve(adder, &tasks, &rules_in_use)
         .await?;
-    let api = Dispatch::new(cities, clock, Replicas::new(&config)?).with_swaps(windows);
+    let api = Dispatch::new(cities, clock, Replicas::new(&config)?, windows);
     let server = GrpcServer::new("dispatch", &config.server, readiness, FILE_DESCRIPTOR_SET)
         .add(DispatchServiceServer::new(api))
         .extra_health(RULES_HEALTH, rules_in_use)

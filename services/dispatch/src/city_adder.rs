@@ -95,8 +95,8 @@ impl AddCity for CityAdder {
             clock.clone(),
             self.location_streams.clone(),
             self.decisions.clone(),
-        )
-        .following(files.forecast);
+            files.forecast,
+        );
         let queue_loop = QueueLoop::new(
             state.clone(),
             clock.clone(),

@@ -12,7 +12,11 @@ use std::{
 };
 
 use hexcab_cities::{City, CurrentRules, PerCity, QueueRules};
-use hexcab_market::patience::Patience;
+use hexcab_market::{
+    patience::Patience,
+    window::{Request, exchanges, plan::RequestCandidates},
+    zone_map::ZoneCosts,
+};
 use hexcab_road::RoadTimes;
 use hexcab_types::{CityId, DecisionId, DriverId, Timestamp, TripId};
 use parking_lot::Mutex;
@@ -20,12 +24,11 @@ use tokio::{sync::Notify, time::Instant};
 
 use crate::{
     domain::{
-        ActiveTrips, Decision, DecisionLog, NextWindow, Policies, Request, RequestCandidates,
-        Revision, TripUpdate, WindowInput, WindowSize, exchanges,
+        ActiveTrips, Decision, DecisionLog, NextWindow, Policies, Revision, TripUpdate,
+        WindowInput, WindowSize,
         missed_rides::{self, MissedRide},
         queues::{ArrivesInTime, Queues, Turn},
         swap_offers::SwapOffers,
-        zone_map::ZoneCosts,
     },
     fairness::Fairness,
     reposition::{Disabled, Repositioning},

@@ -7,7 +7,7 @@ use hexcab_chassis::{ClockConfig, Secret, ServerConfig};
 use hexcab_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 
-/// The settings of `hexcab-dispatch`.
+/// The settings of the dispatch service.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {

@@ -33,12 +33,8 @@ pub mod window_size;
 
 pub use active_trips::{ActiveTrips, NextWindow, Revision, WindowInput, WindowRequest};
 pub use assigned_trips::AssignedTrip;
-pub use decision::{Considered, Decision, DecisionReasons, Rival, offer_request_id};
+pub use decision::{Decision, DecisionReasons, offer_request_id};
 pub use decision_log::DecisionLog;
-pub use exchanges::PlannedExchange;
-pub use hexcab_market::window::{exchanges, missed_offers, plan, reserved_vehicles};
-pub use hexcab_market::{moves, rides, suggestion, suggestion_registry, zone_map};
-pub use plan::{ChosenDriver, PickupCandidate, RequestCandidates, RequestPlan, plan};
 pub use policies::{Policies, Trial};
-pub use trip_update::{Request, TripStatus, TripUpdate};
+pub use trip_update::{TripStatus, TripUpdate};
 pub use window_size::WindowSize;

@@ -17,7 +17,7 @@ use tonic::{Request, Response, Status};
 
 use crate::{
     city_state::{Cities, CityState},
-    domain::{self, Decision, explanation::explain},
+    domain::{Decision, explanation::explain},
     replicas::{Client, Replicas},
     status::Refusal,
     window::WindowRunner,
@@ -29,23 +29,16 @@ pub struct Dispatch {
     cities: Cities,
     clock: Clock,
     replicas: Replicas,
-    windows: Option<WindowRunner>,
+    windows: WindowRunner,
 }
 
 impl Dispatch {
-    pub fn new(cities: Cities, clock: Clock, replicas: Replicas) -> Self {
+    pub fn new(cities: Cities, clock: Clock, replicas: Replicas, windows: WindowRunner) -> Self {
         Self {
             cities,
             clock,
             replicas,
-            windows: None,
-        }
-    }
-
-    pub(crate) fn with_swaps(self, windows: WindowRunner) -> Self {
-        Self {
-            windows: Some(windows),
-            ..self
+            windows,
         }
     }
 
@@ -56,21 +49,10 @@ impl Dispatch {
         let _: RequestId = parsed(&request.request_id, "request_id")?;
         let exchange = name(&request.exchange, "exchange")?;
         let driver = name(&request.driver, "driver")?;
-        let city = &request.city;
-        if city.is_empty() {
-            return Err(FieldError::new("city", "is required").into());
-        }
-        let state = self
-            .cities
-            .get(city)
-            .ok_or_else(|| Refusal::CityUnknown(city.clone()))?;
-        let windows = self
-            .windows
-            .as_ref()
-            .filter(|_| state.is_owned())
-            .ok_or_else(|| Refusal::CityNotOwned(city.clone()))?;
+        let state = self.owned(&request.city)?;
         Ok(pb::AnswerSwapResponse {
-            is_pending: windows
+            is_pending: self
+                .windows
                 .answer_swap(state, exchange, driver, request.accept)
                 .await,
         })
@@ -206,7 +188,7 @@ impl DispatchService for Dispatch {
     }
 }
 
-fn open_request(request: &domain::Request) -> pb::OpenRequest {
+fn open_request(request: &hexcab_market::window::Request) -> pb::OpenRequest {
     pb::OpenRequest {
         trip: request.trip.name(),
         create_time: Some(to_timestamp(request.created_at)),

@@ -3,17 +3,17 @@
 //!
 //! The modules, in reading order:
 //! - [`config`]: the settings; [`app`]: how the parts are connected at start
-//! - [`domain`]: the active trips of a city, plans and decisions; no I/O and no clock
-//! - [`city_state`]: the state of one city, shared by the modules below; `city_adder`: loads a city
+//! - `domain`: the active trips of a city, plans and decisions; no I/O and no clock
+//! - `city_state`: the state of one city, shared by the modules below; `city_adder`: loads a city
 //!   and starts its loops, with the `policies` of its rules
-//! - [`events`]: trip events update the state; Kafka partitions decide which process owns a city
-//! - [`dispatcher`]: the loop that runs a [`window`]: search drivers, plan, make offers
-//! - [`reposition`]: suggests to idle drivers where to wait
-//! - [`queue_loop`]: the queues of drivers at ranks and airports; `fairness`: their fair shares
-//! - [`resync`]: compares the state with the trip service, at the start, at intervals, and after an
+//! - `events`: trip events update the state; Kafka partitions decide which process owns a city
+//! - `dispatcher`: the loop that runs a `window`: search drivers, plan, make offers
+//! - `reposition`: suggests to idle drivers where to wait
+//! - `queue_loop`: the queues of drivers at ranks and airports; `fairness`: their fair shares
+//! - `resync`: compares the state with the trip service, at the start, at intervals, and after an
 //!   inconsistency
-//! - [`peers`]: clients for trip and location; [`replicas`]: the other dispatch processes
-//! - [`wire`]: conversion from and to protobuf; [`grpc`]: the gRPC service; [`status`]: its errors
+//! - `peers`: clients for trip and location; `replicas`: the other dispatch processes
+//! - `wire`: conversion from and to protobuf; `grpc`: the gRPC service; `status`: its errors
 //!
 //! Invariants:
 //! - Dispatch stores nothing durable, and its state may be out of date. The trip service accepts an
@@ -26,22 +26,22 @@
 
 pub mod app;
 mod city_adder;
-pub mod city_state;
+mod city_state;
 pub mod config;
-pub mod dispatcher;
-pub mod domain;
-pub mod events;
+mod dispatcher;
+mod domain;
+mod events;
 mod fairness;
-pub mod grpc;
+mod grpc;
 mod patience_loop;
-pub mod peers;
+mod peers;
 mod policies;
-pub mod queue_loop;
-pub mod replicas;
-pub mod reposition;
-pub mod resync;
-pub mod status;
-pub mod window;
-pub mod wire;
+mod queue_loop;
+mod replicas;
+mod reposition;
+mod resync;
+mod status;
+mod window;
+mod wire;
 
 pub use city_adder::CityFiles;

@@ -12,6 +12,10 @@ use hexcab_chassis::{
     retry::RetryBudget,
 };
 use hexcab_cities::Need;
+use hexcab_market::window::{
+    plan::{PickupCandidate, PositionTrust},
+    reserved_vehicles::NeedBits,
+};
 use hexcab_proto::{
     convert::{self, FieldError, to_timestamp},
     location::v1::{
@@ -30,13 +34,7 @@ use hexcab_proto::{
 use hexcab_types::{DriverId, Point, ProductId, Timestamp, TripId};
 use tonic::{Code, Status};
 
-use crate::{
-    config::Config,
-    domain::{
-        PickupCandidate, plan::PositionTrust, queues::WaitingDriver, reserved_vehicles::NeedBits,
-    },
-    wire,
-};
+use crate::{config::Config, domain::queues::WaitingDriver, wire};
 
 const ACTIVE: [State; 5] = [
     State::Requested,

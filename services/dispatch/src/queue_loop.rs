@@ -10,7 +10,6 @@ use hexcab_chassis::{Clock, Periodic, Schedule, Tasks};
 use hexcab_cities::QueueRules;
 use hexcab_proto::location::v1::FindNearbyRequest;
 use hexcab_types::{ProductId, Timestamp};
-use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use crate::{
@@ -55,11 +54,6 @@ impl QueueLoop {
     pub fn start(self, tasks: &Tasks) {
         let schedule = Schedule::every(UPDATE_INTERVAL).on(&self.clock).delayed();
         tasks.every("queues", schedule, self);
-    }
-
-    /// [`Self::start`] until `shutdown`.
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
     }
 
     async fn update(&mut self) -> Result<(), Status> {

@@ -20,20 +20,19 @@ use hexcab_cities::{
     City, Forecast, Rates, RepositionRules,
     forecast::{day_of, day_time},
 };
-use hexcab_matching::reposition::{Reposition, Travel, reposition};
-use hexcab_road::{HourOfWeek, RoadTimes};
-use hexcab_types::{DriverId, Point, Timestamp};
-use parking_lot::Mutex;
-use tokio::sync::Notify;
-use uuid::Uuid;
-
-use crate::domain::{
+use hexcab_market::{
     moves::{self, PlanInput, SuggestionPlan, SuggestionTerms},
     rides::Ride,
     suggestion::Suggestion,
     suggestion_registry::{RepositionStatus, SuggestionEvent, SuggestionRegistry},
     zone_map::{ZoneCosts, ZoneMap},
 };
+use hexcab_matching::reposition::{Reposition, Travel, reposition};
+use hexcab_road::{HourOfWeek, RoadTimes};
+use hexcab_types::{DriverId, Point, Timestamp};
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+use uuid::Uuid;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Disabled {

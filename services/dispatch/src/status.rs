@@ -1,10 +1,9 @@
 //! The errors of dispatch's API with their gRPC status.
 
 use hexcab_chassis::status::error;
+use hexcab_market::suggestion::SuggestionOutcome;
 use hexcab_proto::convert::FieldError;
 use tonic::{Code, Status};
-
-use crate::domain::suggestion::SuggestionOutcome;
 
 pub const DOMAIN: &str = "dispatch.hexcab";
 

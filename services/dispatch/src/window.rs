@@ -15,6 +15,11 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use hexcab_bus::Outgoing;
 use hexcab_chassis::Clock;
+use hexcab_market::window::{
+    Request, Rival,
+    exchanges::{self, PlannedExchange},
+    plan::{self, RequestCandidates, RequestPlan},
+};
 use hexcab_telemetry::metrics::{Counter, Histogram, KeyValue};
 use hexcab_types::{DecisionId, ExchangeId, Timestamp, TripId};
 use tokio::{sync::mpsc, task::spawn_blocking, time::Instant};
@@ -22,10 +27,7 @@ use uuid::Uuid;
 
 use crate::{
     city_state::{CityRules, CityState},
-    domain::{
-        self, Decision, DecisionReasons, PlannedExchange, RequestPlan, Rival, exchanges, plan,
-        queues::Turn,
-    },
+    domain::{self, Decision, DecisionReasons, queues::Turn},
     events,
     peers::{CallResults, Location, Trips},
     resync,
@@ -162,9 +164,9 @@ impl Window<'_> {
     /// in time.
     async fn assign_queues(
         &self,
-        mut found: Vec<domain::RequestCandidates>,
+        mut found: Vec<RequestCandidates>,
         input: domain::WindowInput,
-    ) -> anyhow::Result<(Vec<domain::RequestCandidates>, HashMap<TripId, Turn>)> {
+    ) -> anyhow::Result<(Vec<RequestCandidates>, HashMap<TripId, Turn>)> {
         let state = self.state.clone();
         let rules = self.rules.clone();
         let now = self.now;
@@ -172,7 +174,7 @@ impl Window<'_> {
         let assigned = spawn_blocking(move || {
             let context = plan::PlanContext::new(&rules.city, now);
             let road = state.road.as_ref();
-            let arrives_in_time = |request: &Arc<domain::Request>, near| {
+            let arrives_in_time = |request: &Arc<Request>, near| {
                 let policy = rules.policies.for_request(request);
                 plan::arrives_in_time(request, near, policy, road, context)
             };
@@ -185,7 +187,7 @@ impl Window<'_> {
 
     async fn plan(
         &self,
-        mut found: Vec<domain::RequestCandidates>,
+        mut found: Vec<RequestCandidates>,
         turns: HashMap<TripId, Turn>,
     ) -> anyhow::Result<Plan> {
         if found.iter().all(|found| found.nearby.is_empty()) {
@@ -320,7 +322,7 @@ impl Window<'_> {
     }
 }
 
-fn without_candidates(found: domain::RequestCandidates) -> RequestPlan {
+fn without_candidates(found: RequestCandidates) -> RequestPlan {
     RequestPlan {
         request: found.request,
         considered: Vec::new(),

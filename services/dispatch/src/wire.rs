@@ -7,6 +7,15 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use chrono::TimeDelta;
 use hexcab_cities::{City, Need};
+use hexcab_market::{
+    rides::{Phase, Ride},
+    window::{
+        Considered, Request, Rival,
+        missed_offers::OFFERS_MAX,
+        plan::{PickupCandidate, PositionTrust},
+        reserved_vehicles::NeedBits,
+    },
+};
 use hexcab_proto::{
     convert::{FieldError, name, parsed, point, required, timestamp, to_timestamp},
     dispatch::v1 as pb,
@@ -16,14 +25,8 @@ use hexcab_proto::{
 use hexcab_types::{DriverId, ExchangeId, FeatureSet, Point, ProductId, TripId};
 
 use crate::domain::{
-    AssignedTrip, Considered, Decision, PickupCandidate, Request, Rival, Trial, TripStatus,
-    TripUpdate,
-    missed_offers::OFFERS_MAX,
-    plan::PositionTrust,
-    promised_rides::PromisedRide,
+    AssignedTrip, Decision, Trial, TripStatus, TripUpdate, promised_rides::PromisedRide,
     queues::WaitingDriver,
-    reserved_vehicles::NeedBits,
-    rides::{Phase, Ride},
 };
 
 /// How long after the pickup time a promised ride keeps its driver free. The limit matters only if

@@ -77,8 +77,6 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
     CityList::new(&config.cities, config.city_list.as_deref())
         .serve(adder, &tasks, &rules_in_use)
         .await?;
-    let shutdown = tasks.shutdown();
-    let mut service = Locations::new(index.clone(), clock.clone(), shutdown.clone());
     let mut server = GrpcServer::new(
         "location",
         &config.server,
@@ -92,8 +90,7 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         let index = index.clone();
         let clock = clock.clone();
         let store = Store::start(&config.store, index, clock, cities, &tasks, &health)?;
-        let store = shared_store.insert(Arc::new(store));
-        service = service.with_store(store.clone());
+        shared_store = Some(Arc::new(store));
         server = server.extra_health(store::HEALTH, health);
     }
     for method in QUIET_METHODS {
@@ -107,9 +104,16 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         Some(archive) => Tracks::start(index.clone(), clock.clone(), archive, &tasks),
         None => Tracks::in_memory(index.clone(), clock.clone()),
     };
+    let service = Locations::new(
+        index.clone(),
+        clock.clone(),
+        tasks.shutdown(),
+        shared_store.clone(),
+        tracks.clone(),
+    );
     let server = server
-        .add(TrackErasureServiceServer::new(TrackErasure(tracks.clone())))
-        .add(LocationServiceServer::new(service.with_tracks(tracks)))
+        .add(TrackErasureServiceServer::new(TrackErasure(tracks)))
+        .add(LocationServiceServer::new(service))
         .bind()
         .await?;
     if config.supply_interval_ms > 0 {

@@ -15,7 +15,6 @@ use hexcab_proto::{
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use hexcab_types::{Cell, Timestamp};
 use prost::Message as _;
-use tokio_util::sync::CancellationToken;
 
 use crate::{
     domain::{FleetIndex, index::supply_counter::LastAvailable},
@@ -53,11 +52,6 @@ impl SupplyReporter {
             is_broker_unavailable: false,
         };
         tasks.every("supply", schedule, reports);
-    }
-
-    /// [`Self::start`] until `shutdown`.
-    pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
-        Tasks::run_until(shutdown, |tasks| self.start(tasks)).await
     }
 
     async fn report(&self, last_available: &mut LastAvailable) -> anyhow::Result<()> {

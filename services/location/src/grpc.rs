@@ -102,26 +102,22 @@ impl BatchBuffers {
 }
 
 impl Locations {
-    /// A service for this index. Its streams end when `shutdown` is cancelled.
-    pub fn new(index: Arc<FleetIndex>, clock: Clock, shutdown: CancellationToken) -> Self {
+    /// A service for this index. Its streams end when `shutdown` is cancelled. `store` has the
+    /// positions that other replicas saved.
+    pub fn new(
+        index: Arc<FleetIndex>,
+        clock: Clock,
+        shutdown: CancellationToken,
+        store: Option<Arc<Store>>,
+        tracks: Tracks,
+    ) -> Self {
         Self {
-            tracks: Tracks::in_memory(index.clone(), clock.clone()),
             index,
             clock,
             shutdown,
-            store: None,
+            store,
+            tracks,
         }
-    }
-
-    /// Also uses positions that other replicas saved to this store.
-    pub fn with_store(mut self, store: Arc<Store>) -> Self {
-        self.store = Some(store);
-        self
-    }
-
-    pub(crate) fn with_tracks(mut self, tracks: Tracks) -> Self {
-        self.tracks = tracks;
-        self
     }
 
     /// The newest position of a driver who was seen lately.

@@ -4,26 +4,26 @@
 //! trip.
 //!
 //! In reading order:
-//! - [`config`]: the settings
+//! - `config`: the settings
 //! - [`app`]: the wiring of all parts
-//! - [`grpc`]: the gRPC service; it checks requests and their limits
+//! - `grpc`: the gRPC service; it checks requests and their limits
 //! - [`domain`]: pings, the position index and the search
 //! - [`store`]: copies positions to ScyllaDB or Cassandra and reads those of other replicas; only
 //!   when a store is configured
 //! - [`tracks`]: archives the positions of trips, in that store or in files
 //! - [`status`]: maps each refusal to a gRPC status
-//! - [`events`]: publishes the number of available drivers per cell for pricing
-//! - [`metrics`]: the metrics of this service
+//! - `events`: publishes the number of available drivers per cell for pricing
+//! - `metrics`: the metrics of this service
 //!
 //! A current position never waits for the store or the broker. Only its acknowledgement does, if
 //! it belongs to a trip.
 
 pub mod app;
-pub mod config;
+mod config;
 pub mod domain;
-pub mod events;
-pub mod grpc;
-pub mod metrics;
+mod events;
+mod grpc;
+mod metrics;
 mod status;
 pub mod store;
 mod tracks;

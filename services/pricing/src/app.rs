@@ -20,13 +20,13 @@ use crate::{
     events,
     grpc::PricingApi,
     quote_service::QuoteService,
-    store::{Store, upgrade},
+    store::{DATABASE, Store},
 };
 
 /// On the busiest night, a city of 80,000 cars has this many trip events in a third of a second.
 const EVENTS_TOGETHER: usize = 256;
 
-/// The process of this service: `hexcab service pricing` or `hexcab-pricing`.
+/// The process of this service: `hexcab service pricing`.
 pub const SERVICE: Service<Config> = Service {
     name: "pricing",
     about: "fares, upfront quotes, surge per cell",
@@ -35,7 +35,7 @@ pub const SERVICE: Service<Config> = Service {
     build,
     migrate: Some(|config| {
         Box::pin(async move {
-            let migrated = upgrade::migrate(&config.postgres).await;
+            let migrated = DATABASE.connect_and_migrate(&config.postgres).await;
             migrated.context("cannot migrate the database")
         })
     }),
@@ -58,11 +58,12 @@ async fn assemble(config: Config, clock: Clock) -> anyhow::Result<App> {
         "quote_private_key_file is not set; it must name the PEM file of the Ed25519 key that signs quotes"
     );
     let private_key = config.quote_private_key.expose();
-    // The signer of a `KeyPair` adds the key's id, so a quote would get another token from replicas
-    // of other releases.
+    // The signer of a `KeyPair` adds the key's id, which tokens of quotes do not have. A retry
+    // must get the same token as the first request.
     let signer = Signer::from_pem(private_key).context("quote_private_key")?;
     let key_pair = KeyPair::from_pem(private_key).context("quote_private_key")?;
-    let pg = upgrade::connect(&config.postgres)
+    let pg = DATABASE
+        .connect(&config.postgres)
         .await
         .context("cannot use the database in postgres.url")?;
     let store = Store::new(pg.clone());

@@ -2,9 +2,8 @@
 
 use std::collections::HashMap;
 
+use hexcab_market::surge::pickup_time::CellRoads;
 use hexcab_types::{Cell, Timestamp};
-
-use crate::domain::surge::pickup_time::CellRoads;
 
 /// Closures and learned times reach surge within this time. Every local hour begins a new period.
 const PERIOD_S: i64 = 300;
@@ -52,7 +51,7 @@ mod tests {
     use hexcab_types::Point;
 
     use super::*;
-    use crate::domain::surge_cell;
+    use hexcab_market::surge::surge_cell;
 
     struct EveryDrive(f64);
 

@@ -8,18 +8,14 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
 use hexcab_cities::{City, CurrentRules, PerCity};
+use hexcab_market::surge::{Counts, Snapshot};
 use hexcab_pg::PgError;
 use hexcab_road::RoadTimes;
 use hexcab_types::{BasisPoints, Cell, CityId, SnapshotId, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use crate::{
-    cell_drives::CellDrives,
-    domain::surge::{Counts, Snapshot},
-    store::Store,
-    streets::Streets,
-};
+use crate::{cell_drives::CellDrives, store::Store, streets::Streets};
 
 pub type Cities = PerCity<CityState>;
 

@@ -12,6 +12,3 @@
 pub(crate) mod change;
 pub mod quote;
 pub mod way;
-
-pub use hexcab_cities::fare;
-pub use hexcab_market::surge::{self, SURGE_RESOLUTION, surge_cell};

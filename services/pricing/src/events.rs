@@ -9,6 +9,7 @@ use std::{slice, sync::Arc};
 use async_trait::async_trait;
 use chrono::TimeDelta;
 use hexcab_bus::{Failure, Handler, Incoming, Outgoing, topic};
+use hexcab_market::surge::{CellSurge, Snapshot, surge_cell};
 use hexcab_pg::PgError;
 use hexcab_proto::{
     convert::{FieldError, name, parsed, point, required, timestamp, to_timestamp},
@@ -23,10 +24,6 @@ use prost::Message;
 
 use crate::{
     city_state::{Cities, Supply},
-    domain::{
-        surge::{CellSurge, Snapshot},
-        surge_cell,
-    },
     store::{DemandCounts, RequestedTrip, StartedWait, Store, WaitChanges},
 };
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use hexcab_chassis::status::internal;
+use hexcab_cities::fare::Line;
 use hexcab_proto::{
     common::v1 as common,
     convert::{
@@ -22,7 +23,6 @@ use crate::{
     city_state::CityState,
     domain::{
         change::{AgreedPrice, Change},
-        fare::Line,
         quote::{Driven, Refusal},
     },
     events::surging_cells,

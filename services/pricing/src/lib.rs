@@ -2,19 +2,19 @@
 //! cell.
 //!
 //! Suggested reading order:
-//! - [`config`]: the settings
+//! - `config`: the settings
 //! - [`app`]: starts the service and connects its parts
 //! - [`grpc`]: the gRPC API
-//! - [`domain`]: the rules for fares, quotes and surge, without I/O
+//! - `domain`: the rules for fares, quotes and surge, without I/O
 //! - `city_adder`: loads a city and starts its tasks
 //! - [`city_state`]: what this process knows about a city: rules, roads, newest surge and newest
 //!   supply
 //! - [`quote_service`]: creates and returns signed quotes
-//! - [`streets`]: the way of a ride, for maps
+//! - `streets`: the way of a ride, for maps
 //! - [`surge_task`]: computes surge at regular intervals, with the routes in `cell_drives`
 //! - [`events`]: consumes trip and supply events, publishes surge and demand events
 //! - [`store`]: quotes, fare versions, demand and surge snapshots in Postgres
-//! - [`status`]: converts errors to gRPC statuses
+//! - `status`: converts errors to gRPC statuses
 //!
 //! Pricing takes no payments and does not know whether a quote was used; the trip service does.
 
@@ -22,14 +22,14 @@ pub mod app;
 mod cell_drives;
 mod city_adder;
 pub mod city_state;
-pub mod config;
-pub mod domain;
+mod config;
+mod domain;
 pub mod events;
 pub mod grpc;
 pub mod quote_service;
-pub mod status;
+mod status;
 pub mod store;
-pub mod streets;
+mod streets;
 pub mod surge_task;
 
 pub use config::Config;

@@ -10,7 +10,8 @@ use hexcab_chassis::{
     Clock,
     token::{Signer, TokenError},
 };
-use hexcab_cities::City;
+use hexcab_cities::{City, fare::Fare};
+use hexcab_market::surge::surge_cell;
 use hexcab_pg::PgError;
 use hexcab_road::RoadTimes;
 use hexcab_types::{
@@ -22,9 +23,7 @@ use uuid::Uuid;
 use crate::{
     city_state::{Cities, CityState},
     domain::{
-        fare::Fare,
         quote::{Driven, Quote, QuoteInputs, QuoteRequest, Refusal, is_beyond_surge},
-        surge_cell,
         way::Way,
     },
     store::Store,
@@ -83,7 +82,7 @@ impl QuoteService {
             Ok(stored) => stored,
         };
         // An earlier request with the same id may have been for another ride.
-        self.sign(stored.answer(&request)?)
+        self.sign(stored.answer(&request)?, None)
     }
 
     /// Computes and stores a quote. If the request already has one, returns that instead.
@@ -185,7 +184,7 @@ impl QuoteService {
     /// # Errors
     /// Returns an error when there is no such quote or the database is not available.
     pub async fn existing_quote(&self, id: QuoteId) -> Result<SignedQuote, QuoteError> {
-        self.sign(self.stored(id).await?)
+        self.sign(self.stored(id).await?, None)
     }
 
     /// What the ride of a quote costs at another pickup time. A ride that is booked ahead has no
@@ -260,11 +259,7 @@ impl QuoteService {
 
     /// Signs a quote. EdDSA is deterministic, so the same quote always gets the same token, as long
     /// as the city's driving times and its rules about debts and taxed fees stay the same.
-    fn sign(&self, quote: Quote) -> Result<SignedQuote, QuoteError> {
-        self.sign_change(quote, None)
-    }
-
-    fn sign_change(&self, quote: Quote, former: Option<&Quote>) -> Result<SignedQuote, QuoteError> {
+    fn sign(&self, quote: Quote, former: Option<&Quote>) -> Result<SignedQuote, QuoteError> {
         let agreed_price = quote.request.price_terms.agreed_price;
         let city_state = self.cities.get(quote.request.city.as_str());
         let claims = QuoteClaims {
@@ -323,7 +318,7 @@ impl Pricing<'_> {
         let hour = self.city.hour_of_week(self.tariff_time);
         let open = self.roads.at(self.tariff_time.max(self.now));
         let roads = open.as_deref().unwrap_or(self.roads);
-        Way::past_stops(request, vias, passed_stops, |from, to| {
+        Way::new(request, vias, passed_stops, |from, to| {
             roads.leg(from, to, hour)
         })
         .ok_or(Refusal::NoRoute)
@@ -346,12 +341,8 @@ impl Pricing<'_> {
             now: self.now,
             traceparent: hexcab_telemetry::current_traceparent(),
         };
-        Ok(Quote::on_map(
-            self.city,
-            product,
-            request,
-            inputs,
-            |point| self.roads.is_unmapped(point),
-        )?)
+        Ok(Quote::new(self.city, product, request, inputs, |point| {
+            self.roads.is_unmapped(point)
+        })?)
     }
 }

@@ -5,7 +5,6 @@
 //! - `fares`: the dated versions of a city's fare policies
 //! - `surge`: demand from trips, and surge snapshots; `surge_report`: quotes by multiplier
 //! - `waiting`: the riders who wait for a car
-//! - [`upgrade`]: connects, and migrates while earlier replicas serve
 //!
 //! There is no trait in front of this store, because pricing has no other implementation. Its tests
 //! use a real Postgres.
@@ -14,7 +13,6 @@ mod fares;
 mod quotes;
 mod surge;
 mod surge_report;
-pub mod upgrade;
 mod waiting;
 
 use std::sync::Arc;

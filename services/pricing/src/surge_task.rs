@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use hexcab_chassis::Clock;
+use hexcab_market::surge::pickup_time::{self, RoadsAt};
 use hexcab_pg::PgError;
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use hexcab_types::{BasisPoints, CityId, Timestamp};
@@ -16,7 +17,6 @@ use uuid::Uuid;
 
 use crate::{
     city_state::{Cities, CityState, Supply},
-    domain::surge::pickup_time::{self, RoadsAt},
     events,
     store::{PickupTimes, Store, SurgeRun},
 };

@@ -8,13 +8,13 @@
 use std::{collections::HashMap, sync::Arc};
 
 use chrono::TimeDelta;
+use hexcab_cities::forecast::day_time;
 use hexcab_matching::{Arm, Policy, PolicyChoice, Slot, Switchback, TwoArms};
 use hexcab_types::Timestamp;
 
 use super::log::{LogLine, RequestEnd};
 use crate::{
     error::EvaluateError,
-    recording::day_time,
     run::{DaySample, Evaluation, Evaluator, PreparedPolicy, policy_of},
     scenario::Trip as Request,
     sim::{RequestResult, trip_id},

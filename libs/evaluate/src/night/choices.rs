@@ -11,14 +11,12 @@ use crate::earnings::Earnings;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[non_exhaustive]
 pub enum Choice {
     Surge,
     Swaps,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ChoiceEffect {
     pub choice: Choice,
     pub days: usize,
@@ -27,7 +25,6 @@ pub struct ChoiceEffect {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MarketFigures {
     pub service: Service,
     pub earnings: Earnings,

@@ -16,7 +16,7 @@ use hexcab_road::RoadGraph;
 use hexcab_types::BasisPoints;
 use serde::{Deserialize, Serialize};
 
-use super::{Choice, MarketFigures, PastTrip, choices, demand::History};
+use super::{MarketFigures, PastTrip, choices, demand::History};
 use crate::{
     earnings::Earnings,
     forecast::Forecast,
@@ -93,11 +93,6 @@ pub fn with_suggestions(city: &City) -> City {
         .get_or_insert(USUAL_REPOSITIONING)
         .suggestions = true;
     city
-}
-
-/// [`with_suggestions`] and [`Choice::Swaps`] together.
-pub fn with_exchanges_and_suggestions(city: &City) -> City {
-    with_suggestions(Choice::Swaps.switch_on(city).as_ref().unwrap_or(city))
 }
 
 pub(super) fn estimate(city: &City, days: &LastDays) -> Option<Gain> {

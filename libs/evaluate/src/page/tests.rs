@@ -15,6 +15,7 @@ fn report() -> Report {
         },
         days: Vec::new(),
         gain,
+        earnings: crate::earnings::Earnings::default(),
         rides_a_second: 20_000.0,
     };
     Report {

@@ -4,16 +4,15 @@ use chrono::NaiveDate;
 use hexcab_matching::PolicyChoice;
 use serde::{Deserialize, Serialize};
 
-pub use super::sample::PerfectKnowledge;
 use super::{
     parameters::Evaluation,
-    sample::{DaySample, SampleResult},
+    sample::{DaySample, PerfectKnowledge, SampleResult},
 };
 use crate::{
+    Setting,
     compare::{self, Block, Gain},
     earnings::{DayEarnings, Earnings},
     measure::{Figures, mean},
-    settings::Setting,
 };
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -39,6 +38,9 @@ pub struct ReportLine {
     pub gain: Option<Gain>,
     /// The number of rides simulated per second on one core.
     pub rides_a_second: f64,
+    /// Printed, but no part of the JSON.
+    #[serde(skip)]
+    pub earnings: Earnings,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -122,15 +124,6 @@ impl ResultTable {
         }
     }
 
-    /// In the order of the report's lines.
-    pub(super) fn earnings(&self) -> Vec<Earnings> {
-        self.cells
-            .iter()
-            .flatten()
-            .map(|cell| Earnings::new(&cell.earnings))
-            .collect()
-    }
-
     pub(super) fn report(
         self,
         evaluation: &Evaluation,
@@ -163,6 +156,7 @@ impl ResultTable {
                     figures,
                     gain: (at > 0).then(|| compare::gain(&cell.blocks, evaluation.seeds)),
                     rides_a_second: figures.requests as f64 / cell.seconds.max(1e-9),
+                    earnings: Earnings::new(&cell.earnings),
                     days: cell.days,
                 });
             }

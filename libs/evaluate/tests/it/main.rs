@@ -4,7 +4,6 @@
 
 mod days;
 mod experiments;
-mod landmarks;
 mod market;
 mod nights;
 mod questions;

@@ -144,7 +144,9 @@ fn a_town_with_fixed_prices_sees_what_surge_would_cost_and_earn() {
         today: date(25),
     };
     let rush = |day| (0..200).map(move |n| trip(day, 4 * HOUR_S + n * 10, STATION, (15, 15)));
-    let (_, choices) = night.learn_with_choices((19..25).flat_map(rush).collect());
+    let choices = night
+        .learn((19..25).flat_map(rush).collect())
+        .estimate_choices(&city);
     let [effect] = choices[..] else {
         panic!("{choices:?}")
     };

@@ -3,7 +3,7 @@
 
 use chrono::{NaiveTime, TimeDelta};
 use hexcab_cities::City;
-use hexcab_evaluate::{Evaluation, Part, cars::CarsAnswer, income::PriceList, run::EvaluateError};
+use hexcab_evaluate::{EvaluateError, Evaluation, Part, cars::CarsAnswer, income::PriceList};
 
 use crate::town::{Town, date, evaluation};
 

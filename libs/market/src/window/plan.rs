@@ -217,33 +217,8 @@ pub fn arrives_in_time(
         .any(|cost| cost.is_some())
 }
 
-/// Plans a window. This is CPU-bound, so do not call it on an async thread.
-pub fn plan(
-    found: Vec<RequestCandidates>,
-    policy: &dyn Policy,
-    road: &dyn RoadTimes,
-    context: PlanContext<'_>,
-    costs: Option<&ZoneCosts>,
-) -> Vec<RequestPlan> {
-    plan_with_patience(found, policy, road, context, costs, &Patience::default())
-}
-
-/// The learned `patience` applies unless the context has a fixed one.
-pub fn plan_with_patience(
-    found: Vec<RequestCandidates>,
-    policy: &dyn Policy,
-    road: &dyn RoadTimes,
-    context: PlanContext<'_>,
-    costs: Option<&ZoneCosts>,
-    patience: &Patience,
-) -> Vec<RequestPlan> {
-    let etas_s = all_etas_s(&found, road, context.hour);
-    let window = policy_input(&found, &etas_s, context, costs, patience);
-    choose(found, &window, policy, context.needs)
-}
-
 /// What a policy may know. `etas_s` has the driving time of each candidate of each request, which
-/// is infinite without a route.
+/// is infinite without a route. The learned `patience` applies unless the context has a fixed one.
 pub fn policy_input(
     found: &[RequestCandidates],
     etas_s: &[Vec<f64>],
@@ -458,4 +433,4 @@ fn candidates(found: &RequestCandidates, etas_s: &[f64], needs: &[Need]) -> Vec<
 }
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -13,14 +13,16 @@ use std::{
 };
 
 use chrono::TimeDelta;
+use hexcab_market::{
+    rides::{Ride, Rides},
+    window::{Request, plan::RequestPlan},
+};
 use hexcab_types::{DriverId, Timestamp, TripId};
 
 use super::{
     assigned_trips::{AssignedTrip, AssignedTrips},
-    plan::RequestPlan,
     promised_rides::PromisedRides,
-    rides::{Ride, Rides},
-    trip_update::{Request, TripStatus, TripUpdate},
+    trip_update::{TripStatus, TripUpdate},
 };
 
 /// Number of ended trips whose versions are remembered, so that late events do not reopen them.

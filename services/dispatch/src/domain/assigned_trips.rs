@@ -7,9 +7,8 @@
 use std::{collections::HashMap, sync::Arc};
 
 use chrono::TimeDelta;
+use hexcab_market::window::Request;
 use hexcab_types::{DriverId, Timestamp, TripId};
-
-use super::trip_update::Request;
 
 /// How long exchanges are checked after a driver became free, city time. The driver's app reports
 /// the new status within this time.

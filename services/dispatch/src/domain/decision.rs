@@ -1,6 +1,6 @@
 //! The decision about one request in one window, and its reasons.
 
-pub use hexcab_market::window::{Considered, Rival};
+use hexcab_market::window::{Considered, Rival};
 use hexcab_types::{DecisionId, DriverId, ExchangeId, FeatureSet, RequestId, Timestamp, TripId};
 use sha2::{Digest as _, Sha256};
 

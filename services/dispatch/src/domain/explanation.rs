@@ -2,11 +2,9 @@
 //! trips are named by their ids.
 
 use chrono::SecondsFormat;
+use hexcab_market::window::{Considered, Rival};
 
-use super::{
-    decision::{Considered, Decision, Rival},
-    policies::Trial,
-};
+use super::{decision::Decision, policies::Trial};
 
 /// Maximum number of rivals that are described. The others are only counted.
 const RIVALS_DESCRIBED: usize = 3;

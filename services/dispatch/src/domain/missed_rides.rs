@@ -1,9 +1,10 @@
 //! Why other drivers got the rides near a driver, from the recorded decisions. The result says
 //! nothing about the other drivers and the riders.
 
+use hexcab_market::window::Considered;
 use hexcab_types::{DriverId, Timestamp, text_enum};
 
-use super::decision::{Considered, Decision};
+use super::decision::Decision;
 
 /// Distances are rounded to this, so that they do not reveal where the rider lives. Metres.
 const DISTANCE_STEP_M: f64 = 100.0;
@@ -88,7 +89,7 @@ pub fn missed(made: &Decision, driver: DriverId) -> Option<MissedRide> {
 }
 
 fn reason(made: &Decision, own: &Considered, chosen: &Considered) -> MissedReason {
-    let is_rival = |rival: &&super::Rival| rival.driver == own.driver;
+    let is_rival = |rival: &&hexcab_market::window::Rival| rival.driver == own.driver;
     let rival = made.reasons.rivals.iter().find(is_rival);
     if rival.is_some_and(|rival| rival.trip.is_some()) {
         MissedReason::OtherRide
@@ -107,7 +108,8 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::domain::{DecisionReasons, Rival};
+    use crate::domain::DecisionReasons;
+    use hexcab_market::window::Rival;
 
     fn driver(n: u128) -> DriverId {
         Uuid::from_u128(n).into()

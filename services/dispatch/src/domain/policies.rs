@@ -6,9 +6,8 @@
 
 use std::{collections::HashMap, sync::Arc};
 
+use hexcab_market::window::{Request, exchanges, plan::RequestCandidates};
 use hexcab_matching::{Policy, Slot, Switchback, TwoArms};
-
-use super::{exchanges, plan::RequestCandidates, trip_update::Request};
 
 /// The policies of a city. See the module.
 #[derive(Clone)]

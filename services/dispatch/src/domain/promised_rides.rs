@@ -9,12 +9,11 @@ use std::collections::HashMap;
 
 use chrono::TimeDelta;
 use hexcab_cities::punctuality::reserved_time;
-use hexcab_types::{DriverId, Timestamp, TripId};
-
-use super::{
+use hexcab_market::window::{
+    Request,
     plan::{PickupCandidate, RequestCandidates},
-    trip_update::Request,
 };
+use hexcab_types::{DriverId, Timestamp, TripId};
 
 /// The speed at which a driver certainly gets to a pickup, metres of the direct line per second.
 pub const DIRECT_SPEED_M_S: f64 = hexcab_market::options::DIRECT_SPEED_M_S;
@@ -115,7 +114,7 @@ mod tests {
             heading_deg: None,
             has_trip: false,
             offers: Default::default(),
-            trust: crate::domain::plan::PositionTrust::Good,
+            trust: hexcab_market::window::plan::PositionTrust::Good,
         };
         RequestCandidates {
             request: Arc::new(Request {

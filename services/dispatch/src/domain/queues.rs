@@ -17,15 +17,14 @@ use std::{
 };
 
 use hexcab_cities::QueueRules;
+use hexcab_market::window::{
+    Request,
+    plan::{PickupCandidate, RequestCandidates},
+};
 use hexcab_types::{DriverId, Point, Timestamp, TripId};
 
 pub use self::place::{Place, Presence, WaitingDriver};
-use super::{
-    active_trips::WindowInput,
-    plan::{PickupCandidate, RequestCandidates},
-    promised_rides::is_free_in_time,
-    trip_update::Request,
-};
+use super::{active_trips::WindowInput, promised_rides::is_free_in_time};
 
 /// How far outside of the zone a driver still counts as inside, metres. Between high buildings,
 /// phones are off by this much.

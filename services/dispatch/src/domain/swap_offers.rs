@@ -6,9 +6,10 @@
 use std::collections::HashMap;
 
 use chrono::TimeDelta;
+use hexcab_market::window::exchanges::{PlannedExchange, REST_AFTER_REFUSAL};
 use hexcab_types::{DriverId, ExchangeId, Timestamp, TripId};
 
-use super::{Decision, PlannedExchange, WindowInput, exchanges::REST_AFTER_REFUSAL};
+use super::{Decision, WindowInput};
 
 /// An answer can still be on its way at the deadline.
 const GRACE: TimeDelta = TimeDelta::seconds(1);

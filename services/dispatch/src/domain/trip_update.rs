@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-pub use hexcab_market::window::Request;
+use hexcab_market::rides::Ride;
+use hexcab_market::window::Request;
 use hexcab_types::{DriverId, Timestamp, TripId};
 
-use super::{assigned_trips::AssignedTrip, promised_rides::PromisedRide, rides::Ride};
+use super::{assigned_trips::AssignedTrip, promised_rides::PromisedRide};
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct TripUpdate {

@@ -45,7 +45,7 @@ impl Dispatch {
         })
     }
 
-    fn owned(&self, city: &str) -> Result<&Arc<CityState>, Refusal> {
+    pub(super) fn owned(&self, city: &str) -> Result<&Arc<CityState>, Refusal> {
         if city.is_empty() {
             return Err(FieldError::new("city", "is required").into());
         }

@@ -1,5 +1,6 @@
 //! The gRPC methods for suggestions.
 
+use hexcab_market::suggestion_registry::{AnswerRefusal, SuggestionRecord};
 use hexcab_proto::{
     convert::{FieldError, name, parsed},
     dispatch::v1::{self as pb, explain_suggestion_request::What},
@@ -7,12 +8,7 @@ use hexcab_proto::{
 use hexcab_types::{DriverId, SuggestionId};
 
 use super::Dispatch;
-use crate::{
-    domain::suggestion_registry::{AnswerRefusal, SuggestionRecord},
-    reposition::Repositioning,
-    status::Refusal,
-    wire::suggestion as wire,
-};
+use crate::{reposition::Repositioning, status::Refusal, wire::suggestion as wire};
 
 impl Dispatch {
     pub(super) fn explain_suggestion_of(

@@ -10,6 +10,7 @@ use chrono::TimeDelta;
 use hexcab_bus::Outgoing;
 use hexcab_chassis::{Clock, client::Channel};
 use hexcab_cities::{Forecast, current::Followed};
+use hexcab_market::{suggestion::Suggestion, suggestion_registry::SuggestionEvent};
 use hexcab_proto::location::v1::location_service_client::LocationServiceClient;
 use hexcab_telemetry::metrics::{Counter, Gauge, Histogram, KeyValue};
 use hexcab_types::{DriverId, Timestamp};
@@ -17,11 +18,7 @@ use tokio::{sync::mpsc, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 use super::{CitySnapshot, Disabled, Repositioning, fleet::Fleet};
-use crate::{
-    city_state::CityState,
-    domain::{suggestion::Suggestion, suggestion_registry::SuggestionEvent},
-    wire::suggestion as wire,
-};
+use crate::{city_state::CityState, wire::suggestion as wire};
 
 static SUGGESTIONS: Counter = Counter::new(
     "hexcab.dispatch.suggestions",
@@ -55,7 +52,7 @@ pub struct RepositionLoop {
     location: LocationServiceClient<Channel>,
     publish: mpsc::Sender<Outgoing>,
     fleet: Fleet,
-    forecast: Option<Followed<Option<Forecast>>>,
+    forecast: Followed<Option<Forecast>>,
 }
 
 impl RepositionLoop {
@@ -65,6 +62,7 @@ impl RepositionLoop {
         clock: Clock,
         location: LocationServiceClient<Channel>,
         publish: mpsc::Sender<Outgoing>,
+        forecast: Followed<Option<Forecast>>,
     ) -> Self {
         Self {
             state,
@@ -72,26 +70,18 @@ impl RepositionLoop {
             location,
             publish,
             fleet: Fleet::default(),
-            forecast: None,
+            forecast,
         }
     }
 
-    /// Takes over a changed forecast, and starts to reposition when the city gets what that needs.
-    #[must_use]
-    pub fn following(mut self, forecast: Followed<Option<Forecast>>) -> Self {
-        self.forecast = Some(forecast);
-        self
-    }
-
-    /// Runs until shutdown, or returns at once if repositioning can never be enabled.
+    /// Runs until shutdown. It takes over a changed forecast, and starts to reposition when the
+    /// city gets what that needs.
     ///
     /// # Errors
     /// Fails when the planning panics, which is a bug.
     pub async fn run(self, shutdown: CancellationToken) -> anyhow::Result<()> {
         let work = async {
-            let Some(on) = self.until_enabled().await else {
-                return Ok(());
-            };
+            let on = self.until_enabled().await;
             tokio::select! {
                 () = self.fleet.watch(&self.state, &self.location) => Ok(()),
                 ended = self.run_loop(on) => ended,
@@ -100,12 +90,12 @@ impl RepositionLoop {
         shutdown.run_until_cancelled(work).await.unwrap_or(Ok(()))
     }
 
-    async fn until_enabled(&self) -> Option<&Repositioning> {
+    async fn until_enabled(&self) -> &Repositioning {
         match self.state.current_repositioning() {
-            Ok(on) => return Some(on),
+            Ok(on) => return on,
             Err(why) => tracing::info!(city = %self.state.id, %why, "repositioning is disabled"),
         }
-        let forecast = self.forecast.as_ref()?;
+        let forecast = &self.forecast;
         loop {
             tokio::time::sleep(ENABLED_CHECK_INTERVAL).await;
             let rules = self.state.rules();
@@ -115,15 +105,13 @@ impl RepositionLoop {
             forecast.refresh().await;
             if let Ok(on) = Repositioning::new(&rules.city, Option::clone(&forecast.get())) {
                 tracing::info!(city = %self.state.id, "repositioning is enabled");
-                return Some(self.state.switch_on(on));
+                return self.state.switch_on(on);
             }
         }
     }
 
     async fn refresh_forecast(&self, on: &Repositioning) {
-        let Some(forecast) = &self.forecast else {
-            return;
-        };
+        let forecast = &self.forecast;
         let before = forecast.get();
         forecast.refresh().await;
         let after = forecast.get();

@@ -14,6 +14,7 @@
 use std::sync::Arc;
 
 use hexcab_chassis::crash;
+use hexcab_market::window::{exchanges::PlannedExchange, plan::RequestPlan};
 use hexcab_proto::trip::v1::{ExchangeLeg, ExchangeTripsRequest, Trip};
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use hexcab_types::{DecisionId, DriverId};
@@ -21,7 +22,7 @@ use tracing::{Instrument as _, Span};
 
 use super::{Window, trip_response::TripResponse};
 use crate::{
-    domain::{Decision, PlannedExchange, RequestPlan, swap_offers::Swap},
+    domain::{Decision, swap_offers::Swap},
     resync,
     wire::{self, round_to_i32},
 };

@@ -7,13 +7,17 @@
 
 use futures::{StreamExt as _, stream};
 use hexcab_chassis::crash;
+use hexcab_market::window::{
+    Request,
+    plan::{ChosenDriver, RequestPlan},
+};
 use hexcab_proto::trip::v1::{OfferTripRequest, Trip};
 use hexcab_telemetry::metrics::{Counter, KeyValue};
 use tracing::{Instrument as _, Span, field::Empty};
 
 use super::{PlanReasons, Window, trip_response::TripResponse};
 use crate::{
-    domain::{ChosenDriver, Decision, Request, RequestPlan, offer_request_id},
+    domain::{Decision, offer_request_id},
     peers::CallResults,
     resync,
     wire::{self, round_to_i32},

@@ -2,12 +2,12 @@
 
 use std::collections::HashSet;
 
-use hexcab_market::window::reach;
+use hexcab_market::window::{plan::RequestCandidates, reach};
 use hexcab_matching::Nearest;
 use hexcab_proto::location::v1::{DriverStatus, FindNearbyRequest};
 
 use super::{Window, search::BATCH_MAX};
-use crate::domain::{RequestCandidates, WindowInput};
+use crate::domain::WindowInput;
 
 impl Window<'_> {
     /// If location does not respond, the distant cars get the offers.

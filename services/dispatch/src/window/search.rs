@@ -9,7 +9,9 @@ use std::{collections::HashMap, sync::Arc};
 
 use futures::{FutureExt as _, StreamExt as _, future, stream};
 use hexcab_market::window::{
-    exchanges, reach,
+    Request, exchanges, missed_offers,
+    plan::{PickupCandidate, PositionTrust, RequestCandidates},
+    reach,
     shortlist::{self, ASSIGNED_EXTRA},
 };
 use hexcab_proto::location::v1::{DriverStatus, FindNearbyRequest};
@@ -19,10 +21,7 @@ use tracing::{Instrument as _, Span};
 
 use super::Window;
 use crate::{
-    domain::{
-        AssignedTrip, PickupCandidate, Request, RequestCandidates, WindowInput, WindowRequest,
-        missed_offers, plan::PositionTrust, promised_rides,
-    },
+    domain::{AssignedTrip, WindowInput, WindowRequest, promised_rides},
     peers::CallResults,
 };
 

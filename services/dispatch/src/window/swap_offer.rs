@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use chrono::TimeDelta;
 use hexcab_bus::{Outgoing, topic};
+use hexcab_market::window::exchanges::PlannedExchange;
 use hexcab_proto::{convert::to_timestamp, dispatch::v1::SwapOffered};
 use hexcab_types::{DriverId, ExchangeId};
 use prost::Message as _;
@@ -14,10 +15,7 @@ use prost::Message as _;
 use super::{PlanReasons, Window, WindowRunner};
 use crate::{
     city_state::CityState,
-    domain::{
-        PlannedExchange,
-        swap_offers::{Swap, SwapState},
-    },
+    domain::swap_offers::{Swap, SwapState},
     wire::round_to_i32,
 };
 

@@ -1,15 +1,15 @@
 //! Converts suggestions to protobuf, and creates their events.
 
 use hexcab_bus::{Outgoing, topic};
+use hexcab_market::{
+    suggestion::{Reason, Suggestion, SuggestionOutcome, ZoneEstimate},
+    suggestion_registry::SuggestionRecord,
+};
 use hexcab_proto::{convert::to_timestamp, dispatch::v1 as pb};
 use hexcab_types::{CityId, Timestamp};
 use prost::Message as _;
 
 use super::round_to_i32;
-use crate::domain::{
-    suggestion::{Reason, Suggestion, SuggestionOutcome, ZoneEstimate},
-    suggestion_registry::SuggestionRecord,
-};
 
 pub fn made(city: &CityId, made: &Suggestion) -> pb::SuggestionMade {
     let others = made.others.iter();

@@ -48,7 +48,7 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The released binary of the location service, with a broker for its supply counts.
+/// The optimized binary of the location service, with a broker for its supply counts.
 pub struct Hexcab {
     pub server: Server,
     pub client: Client,

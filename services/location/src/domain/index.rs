@@ -41,7 +41,6 @@ mod tracks;
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use hexcab_track::Fix;
 use hexcab_types::{DriverId, ProductId, Timestamp};
 use parking_lot::Mutex;
 
@@ -53,7 +52,7 @@ use self::{
     tiles::IndexedCity,
     tracks::ShardTracks,
 };
-use super::{FORGET_AFTER_S, KnownFeatures, Position, Track, features::UsedNumbers};
+use super::{FORGET_AFTER_S, KnownFeatures, Position, features::UsedNumbers};
 
 /// Number of driver shards. It is well above the number of threads that ingest pings, and small
 /// enough that each shard gets about 30 positions of a batch of 1,000.
@@ -161,24 +160,6 @@ impl FleetIndex {
         let slot = shard.drivers.find(hash, driver, &self.records)?;
         let (city, position) = self.records.get(slot).read()?;
         (position.recorded_ms >= oldest_valid_ms(now)).then_some((city, position))
-    }
-
-    /// The track of a driver's current trip. `None` when the driver has been silent for
-    /// [`FORGET_AFTER_S`].
-    pub fn track(&self, driver: DriverId, now: Timestamp) -> Option<Track> {
-        let hash = Hash::new(driver);
-        let shard = self.shards[hash.shard(SHARDS)].lock();
-        let slot = shard.drivers.find(hash, driver, &self.records)?;
-        let newest_ms = self.records.get(slot).read_as_writer().0.recorded_ms();
-        let track = shard.tracks.get(&driver)?;
-        (newest_ms >= oldest_valid_ms(now)).then(|| track.clone())
-    }
-
-    /// The positions of a driver's current trip from this time on, unfiltered.
-    pub fn track_positions(&self, driver: DriverId, start_ms: i64) -> Vec<Fix> {
-        let shard = self.shards[Hash::new(driver).shard(SHARDS)].lock();
-        let fixes = shard.tracks.get(&driver).into_iter().flat_map(Track::fixes);
-        fixes.filter(|fix| fix.recorded_ms >= start_ms).collect()
     }
 
     /// Removes the drivers of one shard who have been silent for [`FORGET_AFTER_S`]. Returns their

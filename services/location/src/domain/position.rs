@@ -80,7 +80,7 @@ pub struct Position {
 }
 
 /// The heading of a doubtful position, whose direction means nothing. Both layouts of the store keep
-/// it without another column, and replicas of earlier releases read it as north.
+/// it without another column.
 pub const DOUBTFUL_HEADING_DEG: u16 = 360;
 
 impl Position {

@@ -16,8 +16,6 @@ pub(crate) use self::{
 };
 use super::{Position, Status};
 
-pub use hexcab_track::LINE_MAX;
-
 /// With this many positions, a track drops every second one of its older half. At the usual
 /// interval that happens after 4.5 hours.
 pub(crate) const POSITIONS_MAX: usize = 4_096;
@@ -76,41 +74,10 @@ pub fn stored_quality(position: &Position) -> Quality {
     Quality::new(accuracy_m, u32::MAX, false)
 }
 
-impl PhoneReport {
-    fn stored(position: &Position) -> Self {
-        Self {
-            quality: stored_quality(position),
-            clock_lag_s: None,
-        }
-    }
-}
-
 impl Track {
-    /// Adds a position that is newer than all others. `before` is the driver's previous status.
-    /// Call this only for a status for which [`Track::is_tracked`] is true.
-    pub fn add(&mut self, before: Option<Status>, position: &Position) {
-        self.add_reported(before, position, PhoneReport::stored(position));
-    }
-
-    /// Adds a position that is older than the newest one, unless it belongs to an earlier trip.
-    pub fn add_late(&mut self, position: &Position) {
-        self.add_late_reported(position, PhoneReport::stored(position));
-    }
-
-    pub fn add_reported(
-        &mut self,
-        before: Option<Status>,
-        position: &Position,
-        report: PhoneReport,
-    ) {
-        self.record(before, position, report);
-    }
-
-    pub fn add_late_reported(&mut self, position: &Position, report: PhoneReport) {
-        self.record_late(position, report);
-    }
-
-    /// Adds a position that is newer than all others, and returns it for the archive.
+    /// Adds a position that is newer than all others, and returns it for the archive. `before` is
+    /// the driver's previous status. Call this only for a status for which [`Track::is_tracked`] is
+    /// true.
     pub(crate) fn record(
         &mut self,
         before: Option<Status>,

@@ -51,8 +51,8 @@ pub struct AreaScan<'a> {
 
 impl Watch {
     /// Watches these cells, which have resolution 9 or lower. A driver whose position is older than
-    /// `max_age_ms` counts as gone.
-    pub fn new(city: CityNumber, cells: Vec<Cell>, max_age_ms: i64) -> Self {
+    /// `max_age_ms`, or who lacks one of the `needs`, counts as gone.
+    pub fn new(city: CityNumber, cells: Vec<Cell>, max_age_ms: i64, needs: FeatureSet) -> Self {
         let mut resolutions: Vec<u8> = cells.iter().map(|cell| cell.resolution()).collect();
         resolutions.sort_unstable();
         resolutions.dedup();
@@ -62,16 +62,10 @@ impl Watch {
             cells,
             resolutions,
             max_age_ms,
-            needs: FeatureSet::EMPTY,
+            needs,
             suitable: SuitableSets::default(),
             reported: HashMap::new(),
         }
-    }
-
-    /// Watches only drivers who have all of these features.
-    #[must_use]
-    pub fn with_needs(self, needs: FeatureSet) -> Self {
-        Self { needs, ..self }
     }
 
     pub const fn city(&self) -> CityNumber {

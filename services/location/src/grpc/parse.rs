@@ -228,7 +228,7 @@ pub fn watch(
     )?;
     let interval = Duration::from_millis(u64::try_from(interval_ms).unwrap_or_default());
     let needs = features("needs", request.needs.iter().map(String::as_str))?;
-    let watch = Watch::new(city, cells, max_age_ms.into()).with_needs(needs);
+    let watch = Watch::new(city, cells, max_age_ms.into(), needs);
     Ok((watch, interval))
 }
 

@@ -3,17 +3,18 @@
 //! Invariants: repeating a request with the same content returns the same quote. A request with the
 //! same id and different content is refused.
 
-use hexcab_cities::{City, NeedError, Product, city::MissingSetup, fare::Prices};
+use hexcab_cities::{
+    City, NeedError, Product,
+    city::MissingSetup,
+    fare::{Fare, Label, OPEN_ORDER_S, Prices, Ride},
+};
 use hexcab_types::{
     BasisPoints, CityId, FeatureSet, Journey, MeterTerms, Money, MoneyError, Point, PriceTerms,
     ProductId, QuoteClaims, QuoteId, RequestId, RiderId, SnapshotId, Stop, Timestamp, WaitingTerms,
     id::CustomerId,
 };
 
-use super::{
-    fare::{Fare, Label, OPEN_ORDER_S, Ride},
-    way::Way,
-};
+use super::way::Way;
 
 /// How many positions of the car a way keeps, the newest ones. Each costs a search for a route.
 const VIAS_MAX: usize = 8;
@@ -320,21 +321,12 @@ pub struct QuoteInputs {
 }
 
 impl Quote {
-    /// Creates the quote for a request.
+    /// Creates the quote for a request. If a place of the ride `is_unmapped`, the price is an
+    /// estimate.
     ///
     /// # Errors
     /// Returns an error when an amount does not fit into 64 bits.
     pub fn new(
-        city: &City,
-        product: &Product,
-        request: QuoteRequest,
-        at: QuoteInputs,
-    ) -> Result<Self, MoneyError> {
-        Self::on_map(city, product, request, at, |_| false)
-    }
-
-    /// Like [`Self::new`]. If a place of the ride `is_unmapped`, the price is an estimate.
-    pub(crate) fn on_map(
         city: &City,
         product: &Product,
         request: QuoteRequest,

@@ -21,17 +21,9 @@ pub struct Way {
 }
 
 impl Way {
-    /// Returns `None` if `leg` has no route for a part of the way.
+    /// If `passed_stops` is known, the newest position follows these stops. Returns `None` if `leg`
+    /// has no route for a part of the way.
     pub fn new(
-        request: &QuoteRequest,
-        vias: &[Point],
-        leg: impl Fn(Point, Point) -> Option<Leg>,
-    ) -> Option<Self> {
-        Self::past_stops(request, vias, None, leg)
-    }
-
-    /// Like [`Self::new`]. If `passed_stops` is known, the newest position follows these stops.
-    pub(crate) fn past_stops(
         request: &QuoteRequest,
         vias: &[Point],
         passed_stops: Option<usize>,

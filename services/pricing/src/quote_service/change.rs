@@ -20,15 +20,6 @@ use crate::{
 };
 
 impl QuoteService {
-    /// Returns the quote for the whole ride of a trip with another destination.
-    ///
-    /// # Errors
-    /// Returns an error when the request is refused or the database is not available.
-    pub async fn quote_again(&self, new: NewDestination) -> Result<SignedQuote, QuoteError> {
-        let change = self.destination_change(&new).await?;
-        self.quote_change(new.replaces, change).await
-    }
-
     pub(crate) async fn destination_change(
         &self,
         new: &NewDestination,
@@ -78,7 +69,7 @@ impl QuoteService {
         if let AgreedPrice::Set(price) = change.agreed_price {
             asked.price_terms.agreed_price = Some(price);
         }
-        self.sign_change(stored.answer(&asked)?, history.first())
+        self.sign(stored.answer(&asked)?, history.first())
     }
 
     async fn price_change(&self, history: &[Quote], change: &Change) -> Result<Quote, QuoteError> {

@@ -2,6 +2,8 @@
 //! request, or by the rider. They are deleted when the rider's account is erased, or some time
 //! later if nobody has booked them.
 
+use hexcab_cities::fare::{Fare, Line};
+use hexcab_market::surge::surge_cell;
 use hexcab_pg::{PgError, named};
 use hexcab_types::{
     BasisPoints, CityId, Currency, FeatureSet, Journey, MeterTerms, Money, Page, PageToken, Point,
@@ -11,11 +13,7 @@ use sqlx::{FromRow, PgConnection, PgExecutor, types::Json};
 use uuid::Uuid;
 
 use super::{DemandRecord, Store, add_demand, invalid_row};
-use crate::domain::{
-    fare::{Fare, Line},
-    quote::{Quote, QuoteRequest},
-    surge_cell,
-};
+use crate::domain::quote::{Quote, QuoteRequest};
 
 /// How many quotes of a trip a change is compared with.
 const HISTORY_MAX: i32 = 50;

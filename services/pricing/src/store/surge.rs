@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 
 use hexcab_bus::{Incoming, Outgoing, inbox, outbox};
 use hexcab_cities::SurgeRules;
+use hexcab_market::surge::{
+    CellSurge, Snapshot, Targets,
+    pickup_time::{self, RoadsAt},
+};
 use hexcab_pg::PgError;
 use hexcab_types::{Cell, CityId, RiderId, SnapshotId, Timestamp, TripId};
 use sqlx::{PgConnection, types::Json};
 use uuid::Uuid;
 
 use super::{DemandRecord, Store, add_demand, invalid_row};
-use crate::domain::surge::{
-    CellSurge, Snapshot, Targets,
-    pickup_time::{self, RoadsAt},
-};
 
 /// How long snapshots are stored, in seconds of the city's clock. They explain the quotes of the
 /// last day.

@@ -7,15 +7,15 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use chrono::TimeDelta;
 use hexcab_cities::SurgeRules;
+use hexcab_market::surge::{
+    Counts,
+    pickup_time::{WAITING_AFTER, comes_in_time},
+};
 use hexcab_pg::{PgError, column as values};
 use hexcab_types::{CityId, Timestamp, TripId};
 use uuid::Uuid;
 
 use super::{RequestedTrip, Store, column, surge::cell_from_column};
-use crate::domain::surge::{
-    Counts,
-    pickup_time::{WAITING_AFTER, comes_in_time},
-};
 
 /// A wait counts no longer, in case the event of its end is lost.
 const WAIT_MAX: TimeDelta = TimeDelta::minutes(30);

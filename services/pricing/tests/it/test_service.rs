@@ -8,7 +8,8 @@ use hexcab_chassis::{
     client::{Channel, ClientConfig, channel},
     token::{Verifier, generate_keys},
 };
-use hexcab_pricing::{Config, app, domain::surge_cell, store::DATABASE};
+use hexcab_market::surge::surge_cell;
+use hexcab_pricing::{Config, app, store::DATABASE};
 use hexcab_proto::{
     common::v1::LatLng,
     convert::to_timestamp,

@@ -135,7 +135,14 @@ fn by(
         patience_s,
         needs: &[],
     };
-    plan(found, policy.as_ref(), &Crow, context, costs)
+    plan(
+        found,
+        policy.as_ref(),
+        &Crow,
+        context,
+        costs,
+        &Patience::default(),
+    )
 }
 
 /// Costs for two zones: a driver who becomes free in the first one waits for no time, and in the
@@ -160,6 +167,20 @@ fn costs(here: f64, there: f64) -> ZoneCosts {
         ))),
         cost_s: vec![0.0, 600.0],
     }
+}
+
+/// The steps of a window, as dispatch takes them.
+pub fn plan(
+    found: Vec<RequestCandidates>,
+    policy: &dyn Policy,
+    road: &dyn RoadTimes,
+    context: PlanContext<'_>,
+    costs: Option<&ZoneCosts>,
+    patience: &Patience,
+) -> Vec<RequestPlan> {
+    let etas_s = all_etas_s(&found, road, context.hour);
+    let window = policy_input(&found, &etas_s, context, costs, patience);
+    choose(found, &window, policy, context.needs)
 }
 
 #[test]
@@ -336,8 +357,7 @@ fn learned_patience_withholds_a_far_car_but_not_from_a_pre_booking() {
             patience_s,
             needs: &[],
         };
-        let planned =
-            plan_with_patience(vec![row], policy.as_ref(), &Crow, context, None, &patience);
+        let planned = plan(vec![row], policy.as_ref(), &Crow, context, None, &patience);
         assert_eq!(
             planned[0].chosen.is_some(),
             is_sent,

@@ -11,9 +11,10 @@ use rand_chacha::ChaCha8Rng;
 use uuid::Uuid;
 
 use super::*;
+use crate::patience::Patience;
 use crate::window::{
     Request,
-    plan::{PlanContext, plan},
+    plan::{PlanContext, tests::plan},
 };
 
 /// Straight lines at 8 m/s.
@@ -140,7 +141,14 @@ fn a_rider_keeps_the_vehicle_on_its_way_until_another_one_would_come_sooner() {
             patience_s: f64::INFINITY,
             needs: &NEEDS,
         };
-        let planned = plan(vec![found], policy.as_ref(), &Straight, context, None);
+        let planned = plan(
+            vec![found],
+            policy.as_ref(),
+            &Straight,
+            context,
+            None,
+            &Patience::default(),
+        );
         planned[0].chosen.unwrap().driver.uuid().as_u128()
     };
     assert_eq!(driver_after(4_000.0), 1);
@@ -207,7 +215,14 @@ fn simulate(needs: &[Need]) -> (f64, f64) {
             patience_s: f64::INFINITY,
             needs,
         };
-        let planned = plan(found.collect(), policy.as_ref(), &Straight, context, None);
+        let planned = plan(
+            found.collect(),
+            policy.as_ref(),
+            &Straight,
+            context,
+            None,
+            &Patience::default(),
+        );
         let mut served = Vec::new();
         for (at, planned) in open.into_iter().zip(planned) {
             let Some(chosen) = planned.chosen else {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use hexcab_market::rides::Phase;
 use hexcab_types::{Point, ProductId};
 use proptest::{prelude::*, sample::subsequence};
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::rides::Phase;
 
 fn trip(n: u128) -> TripId {
     Uuid::from_u128(n).into()

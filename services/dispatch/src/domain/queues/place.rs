@@ -4,9 +4,8 @@ use std::collections::HashSet;
 
 use chrono::TimeDelta;
 use hexcab_cities::QueueRules;
+use hexcab_market::window::plan::PickupCandidate;
 use hexcab_types::{DriverId, FeatureSet, ProductId, Timestamp, TripId};
-
-use crate::domain::plan::PickupCandidate;
 
 /// A driver whom location has not found in the zone for this long gets no ride. It finds drivers by
 /// positions of up to `max_position_age_s`.

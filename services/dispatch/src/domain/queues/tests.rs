@@ -45,7 +45,7 @@ fn free(n: u128, metres: f64) -> WaitingDriver {
             heading_deg: None,
             has_trip: false,
             offers: Default::default(),
-            trust: crate::domain::plan::PositionTrust::Good,
+            trust: hexcab_market::window::plan::PositionTrust::Good,
         },
         product: product("standard"),
         features: FeatureSet::EMPTY,

@@ -40,7 +40,8 @@ impl Job {
             forecast: self.forecast.as_ref(),
             today: self.today,
         };
-        let (learned, choices) = night.learn_with_choices(self.trips);
+        let learned = night.learn(self.trips);
+        let choices = learned.estimate_choices(&self.city);
         Ok(Model {
             times: learned.times.as_ref().map(to_csv).transpose()?,
             forecast: learned

@@ -267,8 +267,13 @@ mod tests {
                 phone.index.track_history(driver, Vec::new()).clock_lag_s(),
                 0
             );
-            let later = phone.index.track_positions(driver, cut_ms + 1);
-            let times_ms: Vec<i64> = later.iter().map(|fix| fix.recorded_ms - cut_ms).collect();
+            let history = phone.index.track_history(driver, Vec::new());
+            let track = history.into_latest_track(phone.now_ms).unwrap();
+            let times_ms: Vec<i64> = track
+                .fixes()
+                .map(|fix| fix.recorded_ms - cut_ms)
+                .filter(|ms| *ms > 0)
+                .collect();
             assert_eq!(times_ms, [4_000, 8_000]);
         }
     }

@@ -360,7 +360,11 @@ fn a_track_is_whole_when_the_pings_move_between_replicas() {
         batch.push(0, position);
         index.ingest_from(source, SF, &mut batch, now());
     }
-    let legs = index.track(driver(1), now()).unwrap().into_legs();
+    let legs = index
+        .track_history(driver(1), Vec::new())
+        .into_latest_track(now().timestamp_millis())
+        .unwrap()
+        .into_legs();
     assert_eq!(legs.len(), 1);
     assert_eq!(legs[0].end_ms - legs[0].start_ms, 12_000);
     assert!((330.0..337.0).contains(&legs[0].distance_m), "{legs:?}");

@@ -21,10 +21,21 @@ fn position(second: i32, status: Status) -> Position {
     }
 }
 
+fn stored(position: &Position) -> PhoneReport {
+    PhoneReport {
+        quality: stored_quality(position),
+        clock_lag_s: None,
+    }
+}
+
+fn add(track: &mut Track, before: Option<Status>, position: &Position) {
+    track.record(before, position, stored(position));
+}
+
 fn drive(seconds: impl Iterator<Item = i32>, status: Status) -> Track {
     let mut track = Track::default();
     for second in seconds {
-        track.add(None, &position(second, status));
+        add(&mut track, None, &position(second, status));
     }
     track
 }
@@ -41,17 +52,22 @@ fn driven(track: &Track) -> Vec<(Status, i64)> {
 fn a_trip_has_two_legs_and_the_next_trip_starts_a_new_track() {
     let mut track = drive((0..=40).step_by(4), Status::EnRoute);
     for second in (44..=100).step_by(4) {
-        track.add(None, &position(second, Status::OnTrip));
+        add(&mut track, None, &position(second, Status::OnTrip));
     }
     assert_eq!(
         driven(&track),
         [(Status::EnRoute, 400), (Status::OnTrip, 600)],
         "a leg begins where the previous one ended"
     );
-    track.add(Some(Status::Available), &position(200, Status::EnRoute));
+    add(
+        &mut track,
+        Some(Status::Available),
+        &position(200, Status::EnRoute),
+    );
     assert_eq!(driven(&track), [(Status::EnRoute, 0)]);
-    track.add_late(&position(96, Status::OnTrip));
-    track.add_late(&position(190, Status::EnRoute));
+    for late in [position(96, Status::OnTrip), position(190, Status::EnRoute)] {
+        track.record_late(&late, stored(&late));
+    }
     assert_eq!(driven(&track), [(Status::EnRoute, 100)]);
 }
 
@@ -63,7 +79,7 @@ fn a_street_hail_begins_a_new_track_and_a_silence_does_not() {
         (Status::EnRoute, None, 3_000),
     ] {
         let mut track = drive((0..40).step_by(4), status);
-        track.add(before, &position(300, status));
+        add(&mut track, before, &position(300, status));
         assert_eq!(driven(&track), [(status, distance_m)]);
     }
 }
@@ -75,7 +91,7 @@ fn an_inaccurate_position_from_the_store_is_left_out() {
         inaccurate: true,
         ..position(60, Status::OnTrip)
     };
-    track.add(Some(Status::OnTrip), &wild);
+    add(&mut track, Some(Status::OnTrip), &wild);
     assert_eq!(driven(&track), [(Status::OnTrip, 400)]);
 }
 
@@ -87,7 +103,7 @@ fn add_corrected(track: &mut Track, second: i32, clock_lag_s: i32) {
         quality: Quality::default(),
         clock_lag_s: Some(clock_lag_s),
     };
-    track.add_reported(Some(Status::OnTrip), &corrected, report);
+    track.record(Some(Status::OnTrip), &corrected, report);
 }
 
 #[test]

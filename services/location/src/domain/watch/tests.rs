@@ -56,7 +56,7 @@ fn a_watch_with_needs_reports_only_suitable_drivers() {
     let (index, city) = index();
     let cell = position(1, 0, 0).point.cell(8).unwrap();
     let acme = FeatureSet::parse(["fleet:acme"]).unwrap();
-    let mut watch = Watch::new(city, vec![cell], 60_000).with_needs(acme.clone());
+    let mut watch = Watch::new(city, vec![cell], 60_000, acme.clone());
     index.report(city, position(1, 0, 0), at(0));
     assert_eq!(scan(&mut watch, &index, 0), changes(&[], &[]));
     // The set of features is new, so the watch must find it after it has begun.
@@ -79,7 +79,7 @@ fn a_watch_with_needs_reports_only_suitable_drivers() {
 fn a_watch_reports_drivers_who_enter_move_and_leave() {
     let (index, city) = index();
     let cell = position(1, 0, 0).point.cell(8).unwrap();
-    let mut watch = Watch::new(city, vec![cell], 60_000);
+    let mut watch = Watch::new(city, vec![cell], 60_000, FeatureSet::EMPTY);
     for (number, place) in [(1, 0), (2, 1), (3, 2_000)] {
         index.report(city, position(number, place, 0), at(0));
     }
@@ -117,7 +117,7 @@ proptest! {
         let (index, city) = index();
         let center = position(0, 20, 0).point;
         let cells: Vec<Cell> = center.cell(resolution).unwrap().disk(1).collect();
-        let mut watch = Watch::new(city, cells.clone(), 60_000);
+        let mut watch = Watch::new(city, cells.clone(), 60_000, FeatureSet::EMPTY);
         let mut newest: HashMap<DriverId, Position> = HashMap::new();
         let mut view: HashMap<DriverId, Position> = HashMap::new();
         for (step, (number, place, look)) in (1..).zip(moves) {
