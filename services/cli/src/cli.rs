@@ -37,18 +37,16 @@ pub use city::{
 pub use cluster::ClusterCommand;
 pub use drivers::{DriversArguments, DriversCommand, ImportDriversArguments};
 pub use evaluate::{
-    AnswerTime, Arms, CarsArguments, EvaluateArguments, ExperimentArguments, LearningArguments,
-    Question, RecordingArguments, RepositioningArguments, SurgeArguments, TariffArguments,
-    WeekTime, week_time,
+    Arms, CarsArguments, EvaluateArguments, ExperimentArguments, LearningArguments, Question,
+    RecordingArguments, RepositioningArguments, SurgeArguments, TariffArguments, WeekTime,
+    week_time,
 };
 pub use events::{EventsArguments, EventsCommand};
 pub use import::{ImportArguments, bbox};
 pub use ledger::{
     LedgerArguments, LedgerCommand, PostArguments, ReconcileArguments, ReconcileCommand,
 };
-pub use operator::{
-    CodesArguments, InviteArguments, InvitedRole, OperatorArguments, OperatorCommand,
-};
+pub use operator::{CodesArguments, InvitedRole, OperatorArguments, OperatorCommand};
 pub use overload::OverloadArguments;
 pub use paused::{PausedArguments, PausedCommand};
 pub use prices::PricesArguments;

@@ -24,6 +24,5 @@ pub mod units;
 pub use account::{Account, is_root};
 pub use caddy::Https;
 pub use domain::Domain;
-pub use files::write_file;
 pub use layout::{BACKUP_SERVICE, BACKUP_TIMER, Layout, SERVICE, USER};
 pub use programs::systemctl;

@@ -43,7 +43,7 @@ fn mark_manual(layout: &Layout, major: u32) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::server::{files::READABLE, write_file};
+    use crate::server::files::{READABLE, write_file};
 
     #[test]
     fn only_the_installed_package_of_the_data_is_marked() {
