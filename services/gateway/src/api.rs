@@ -18,7 +18,6 @@ pub mod order;
 pub mod path_parameter;
 pub mod phone;
 pub mod problem;
-pub mod quote_token;
 pub mod scheme;
 pub mod spans;
 pub mod text;

@@ -80,7 +80,7 @@ static SESSIONS: Gauge = Gauge::new(
 const COUNT_EVERY: Duration = Duration::from_secs(2);
 
 /// The process of this service: `hexcab service gateway` or `hexcab-gateway`.
-pub const SERVICE: Service<Config> = Service {
+const SERVICE: Service<Config> = Service {
     name: "gateway",
     about: "the public API for apps: REST, WebSocket and gRPC",
     common: |config| (config.telemetry.clone(), config.clock.clock()),
@@ -139,7 +139,7 @@ pub async fn build(config: Config, clock: Clock) -> anyhow::Result<(App, SocketA
         hexcab_proto::FILE_DESCRIPTOR_SET,
     )
     .extra_health(RULES_HEALTH, rules_in_use);
-    let (router, admission) = server::router_with_admission(gateway.clone());
+    let (router, admission) = server::router(gateway.clone());
     let server = grpc::add_services(server, admission)?.bind().await?;
 
     let shutdown = tasks.shutdown();
@@ -333,10 +333,12 @@ fn connect(
         live,
         recorder,
         dry_runs: DryRuns::new(&config.dry_run, &config.session),
-        learning: Arc::new(
-            Learning::new(peers.clone(), clock.clone(), tasks.clone())
-                .with_worker(config.learning_socket.clone()),
-        ),
+        learning: Arc::new(Learning::new(
+            peers.clone(),
+            clock.clone(),
+            tasks.clone(),
+            config.learning_socket.clone(),
+        )),
         traces: Traces::new(&config.traces)?,
         alerts: Arc::default(),
         web: WebApps::load(config.web.dir.as_deref())?,

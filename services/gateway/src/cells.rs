@@ -77,8 +77,7 @@ impl Cells {
     }
 
     /// The name of this gateway's cell for clients. It is `None` while the cell without a name is
-    /// the only one. Its apps then use no prefix, which a gateway of an earlier release would
-    /// refuse during an upgrade.
+    /// the only one. Its apps then use no prefix.
     pub fn name(&self) -> Option<&str> {
         let is_alone = self.own == CellName::default() && self.others.read().is_empty();
         (!is_alone).then(|| self.own.as_str())

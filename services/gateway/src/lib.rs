@@ -32,30 +32,36 @@
 //! Trips, prices and positions belong to other services. The gateway applies only the rules that
 //! need several of them, such as open debts before a trip and the hours of drivers.
 
-// `api::quote_token` reads quotes without verifying them.
-#![deny(deprecated)]
-
-pub mod api;
+mod api;
 pub mod app;
-pub mod callers;
-pub mod cells;
-pub mod cities;
-pub mod config;
-pub mod console;
-pub mod events;
-pub mod gateway;
-pub mod grpc;
+mod callers;
+mod cells;
+mod cities;
+mod config;
+mod console;
+mod events;
+mod gateway;
+mod grpc;
 mod lookups;
-pub mod pages;
-pub mod peers;
+mod pages;
+mod peers;
 mod rest;
 pub mod routes;
-pub mod server;
-pub mod sessions;
-pub mod views;
+mod server;
+mod sessions;
+mod views;
 mod workflows;
 
-// Released paths.
-pub use crate::{api::spans, app::monitoring, console::rule_changes, workflows::people};
-
-pub use config::Config;
+use self::peers::call;
+pub use self::{
+    callers::{
+        access::{Access, Objects, Role, Scope, Scopes},
+        auth::User,
+        fleet_access::FleetRule,
+        request_ids::scoped_request_id,
+    },
+    config::Config,
+    grpc::ACCESS as SESSION_RPC_ACCESS,
+    rest::route::{Route, Upload},
+    server::cors::METHODS as CORS_METHODS,
+};

@@ -23,6 +23,7 @@ use http::StatusCode;
 pub use calls::{DRIVER_STATES, RIDER_STATES, required_trip};
 pub use clients::*;
 pub use peer::Peer;
+pub(crate) use peer::call;
 use pings::PingQueues;
 
 use crate::{
@@ -51,8 +52,6 @@ pub struct Peers {
     /// What customers owe and have ordered, in the payment service.
     pub credit: Peer<Credit>,
     pub links: Peer<Links>,
-    /// The positions that gateways of 0.1.5 have saved in the trip service.
-    pub tracks: Peer<Tracks>,
     /// Ratings in the trip service.
     pub ratings: Peer<Ratings>,
     pub reports: Peer<Reports>,
@@ -162,7 +161,6 @@ impl Peers {
         Ok(Self {
             trip: Peer::new(&trip),
             links: Peer::new(&trip),
-            tracks: Peer::new(&trip),
             ratings: Peer::new(&trip),
             reports: Peer::new(&trip),
             trip_search: Peer::new(&trip),
@@ -238,21 +236,21 @@ mod tests {
     use super::*;
     use hexcab_chassis::retry::TRIES;
 
+    async fn away() -> Result<Response<()>, Status> {
+        Err(Status::unavailable("away"))
+    }
+
     #[tokio::test(start_paused = true)]
     async fn an_outage_of_one_service_leaves_the_others_their_retries() {
         let peers = Peers::new(&Config::default()).unwrap();
-        let away = || async { Err::<Response<()>, _>(Status::unavailable("away")) };
-        let outage = (0..200).map(|_| peers.location.call((), |_, ()| away()));
+        let outage = (0..200).map(|_| peers.location.call((), |_, ()| Box::pin(away())));
         futures::future::join_all(outage).await;
-        let calls = AtomicU32::new(0);
-        peers
-            .trip
-            .call((), |_, ()| {
-                calls.fetch_add(1, Ordering::Relaxed);
-                away()
-            })
-            .await
-            .unwrap_err();
-        assert_eq!(calls.into_inner(), TRIES);
+        let calls = Arc::new(AtomicU32::new(0));
+        let failed = peers.trip.call(calls.clone(), |_, calls| {
+            calls.fetch_add(1, Ordering::Relaxed);
+            Box::pin(away())
+        });
+        failed.await.unwrap_err();
+        assert_eq!(calls.load(Ordering::Relaxed), TRIES);
     }
 }

@@ -9,21 +9,14 @@
 pub(crate) mod accounts;
 mod billing;
 pub(crate) mod booking;
-pub mod cell_cities;
+pub(crate) mod cell_cities;
 pub(crate) mod console;
 pub(crate) mod fleet;
 pub(crate) mod money;
 pub(crate) mod notifications;
 pub mod reference;
 pub(crate) mod ride;
-pub mod web;
-
-// Released paths.
-pub use self::{
-    billing::customers, booking::bookings, money::objections, notifications::preferences,
-    ride::ratings,
-};
-pub use crate::rest::{Shared, input, output, route, signed_in};
+pub(crate) mod web;
 
 /// All routes, by who uses them.
 pub fn groups() -> Vec<reference::Group> {

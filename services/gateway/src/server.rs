@@ -46,12 +46,8 @@ use crate::{
     routes::{cell_cities, groups, web},
 };
 
-pub fn router(gateway: Arc<Gateway>) -> Router {
-    router_with_admission(gateway).0
-}
-
 /// Also returns the admission of its routes, so that RPCs count for the same limits.
-pub(crate) fn router_with_admission(gateway: Arc<Gateway>) -> (Router, MiddlewareState) {
+pub(crate) fn router(gateway: Arc<Gateway>) -> (Router, MiddlewareState) {
     let routes: Vec<Route> = groups()
         .into_iter()
         .flat_map(|(_, routes)| routes)

@@ -1,26 +1,32 @@
 //! The JSON objects of the API: ids without their collection, points in degrees, money in minor
 //! units, times in RFC 3339.
 //!
-//! - [`trip`]: a trip as its rider, driver and operators see it; [`place`]: its places, stops
-//!   and passenger; [`cost`]: tolls and other costs that its driver enters
-//! - [`account`]: operators, API keys and the audit log; [`passkey`]: passkeys and recovery codes
-//! - [`driver`]: a driver as they themselves, operators and riders see them; [`position_key`]: keys
-//!   that report their position; [`photo`]: photos of their papers, vehicles and face
+//! - [`trip`]: a trip as its rider, driver and operators see it; [`place`]: its places, stops and
+//!   passenger; [`cost`]: tolls and other costs that its driver enters
+//! - [`accounts::account`]: operators, API keys and the audit log; [`accounts::passkey`]: passkeys
+//!   and recovery codes
+//! - [`driver`]: a driver as they themselves, operators and riders see them;
+//!   [`accounts::position_key`]: keys that report their position; [`photo`]: photos of their
+//!   papers, vehicles and face
 //! - [`fleet`]: partner fleets, and rides that they hand to each other
 //! - [`quote`]: quotes and surge; [`billing`]: what orders on account say
-//! - [`sign_in`]: tokens and sessions; [`session`]: the caller's own one
+//! - [`accounts::sign_in`]: tokens and sessions; [`accounts::session`]: the caller's own one
 //! - [`suggestion`]: where an idle driver could wait; `turn`: the turns of a route
-//! - [`card`]: riders' cards, and the processor's pages for riders; [`debt`]: payments of debts
-//! - [`money`]: payments, statements and payouts; [`payout`]: drivers' bank accounts and payments
-//! - [`receipt`]: receipts and credit notes; [`objection`]: objections to charges; [`rating`]:
-//!   ratings
-//! - [`invoice`]: invoices to customers, their payments, and transfers in statements of the bank
-//! - [`message`]: messages to a session; [`live`]: those for the live map
+//! - [`payments::card`]: riders' cards, and the processor's pages for riders; [`payments::debt`]:
+//!   payments of debts
+//! - [`money`]: payments, statements and payouts; [`payments::payout`]: drivers' bank accounts and
+//!   payments
+//! - [`payments::receipt`]: receipts and credit notes; [`payments::objection`]: objections to
+//!   charges; [`rating`]: ratings
+//! - [`payments::invoice`]: invoices to customers, their payments, and transfers in statements of
+//!   the bank
+//! - [`message`]: messages to a session; [`console::live`]: those for the live map
 //! - [`notification`]: users' messages and devices, and webhooks; [`preferences`]: how they are
 //!   notified
 //! - [`work`]: what a driver sees of their shift, a queue, and rides that others got
-//! - [`operator`]: events, decisions and status; [`dry_run`]: the result of changed rules
-//! - [`today`]: the figures of a day, and what waits for a decision
+//! - [`console::operator`]: events, decisions and status; [`console::dry_run`]: the result of
+//!   changed rules
+//! - [`console::today`]: the figures of a day, and what waits for a decision
 //!
 //! Invariant: only the rider's view has the start code; the operator's has it for trips that an
 //! operator booked. Only the operator's view has excluded drivers, notes and the traceparent.
@@ -49,13 +55,6 @@ pub(crate) mod taximeter;
 pub mod trip;
 pub(crate) mod turn;
 pub mod work;
-
-// Released paths.
-pub use self::{
-    accounts::{account, passkey, position_key, session, sign_in},
-    console::{dry_run, live, operator, today},
-    payments::{books, card, debt, invoice, objection, payout, receipt},
-};
 
 use hexcab_proto::common::v1 as common;
 use hexcab_types::{PlaceError, Point, Timestamp};

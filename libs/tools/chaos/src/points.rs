@@ -372,7 +372,7 @@ mod tests {
     use super::*;
 
     /// Crash points that no run can reach, with the reason.
-    const UNREACHABLE: [(&str, &str); 3] = [
+    const UNREACHABLE: [(&str, &str); 2] = [
         (
             "payment.charge.noted",
             "the remaining amount is stored in the transaction that records the capture, which has the crash point payment.capture.recorded",
@@ -380,10 +380,6 @@ mod tests {
         (
             "payment.reminder.sent",
             "no invoice of a run becomes overdue; a test of payment kills its process at this point",
-        ),
-        (
-            "gateway.account.erased",
-            "only the identity service of 0.1.3 needs a second call",
         ),
     ];
 

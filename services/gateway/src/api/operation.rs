@@ -171,12 +171,8 @@ impl<'a> Operation<'a> {
         self.result = (status.as_u16(), json!({"description": description}));
     }
 
-    pub fn result_file(&mut self, content_type: &str, description: &str) {
-        self.result_file_in(&[content_type], description);
-    }
-
     /// Sets the result to a file with one of these content types.
-    pub fn result_file_in(&mut self, content_types: &[&str], description: &str) {
+    pub fn result_file(&mut self, content_types: &[&str], description: &str) {
         self.result = (StatusCode::OK.as_u16(), file(content_types, description));
     }
 

@@ -53,7 +53,7 @@ impl AddCity for CityAdder {
 
     fn load(&self, folder_or_id: &str) -> anyhow::Result<ShownCity> {
         let data = self.gateway.config.data.as_deref();
-        ShownCity::load_with_data(folder_or_id, data, &self.gateway.clock)
+        ShownCity::load(folder_or_id, data, &self.gateway.clock)
     }
 
     async fn start(&self, city: ShownCity) -> anyhow::Result<()> {

@@ -2,4 +2,4 @@
 //! [`disk`], and [`certificates`] that end.
 
 pub mod certificates;
-pub mod disk;
+pub(super) mod disk;

@@ -99,7 +99,7 @@ pub(crate) const ORDER_SCOPES: [(&str, Scope); 2] = [
 impl Scopes {
     const OWN_ORDERS: u32 = 1 << 31;
 
-    /// Unknown names grant nothing, so a gateway of an earlier release refuses a limited key.
+    /// Unknown names grant nothing.
     pub(crate) fn of_key(names: &[String]) -> Self {
         let limited: Self = ORDER_SCOPES
             .into_iter()
@@ -349,10 +349,15 @@ impl Login {
 
 /// The error 403 WRONG_ROLE.
 pub fn wrong_role(needed: &str) -> Problem {
+    let article = if needed.starts_with(['a', 'e', 'i', 'o']) {
+        "an"
+    } else {
+        "a"
+    };
     Problem::new(
         StatusCode::FORBIDDEN,
         "WRONG_ROLE",
-        format!("this request needs the token of a {needed}"),
+        format!("this request needs the token of {article} {needed}"),
     )
 }
 
@@ -379,6 +384,19 @@ mod tests {
 
     fn reason(checked: Result<(), Problem>) -> String {
         checked.map_or_else(|problem| problem.reason, |()| "OK".to_owned())
+    }
+
+    #[test]
+    fn a_refusal_names_the_caller_with_the_right_article() {
+        for (access, ending) in [
+            (Access::OperatorInPerson, "an administrator who signed in"),
+            (Access::Operator(Scope::TripsRead), "an operator"),
+            (Access::PositionKey, "an app with a position key"),
+            (Access::Driver, "a driver"),
+        ] {
+            let detail = wrong_role(access.callers()).detail;
+            assert!(detail.ends_with(ending), "{detail}");
+        }
     }
 
     #[tokio::test]

@@ -9,7 +9,7 @@
 
 use std::{collections::VecDeque, net::IpAddr, sync::Arc, time::Duration};
 
-use axum::extract::{FromRequestParts, MatchedPath, Request};
+use axum::extract::{FromRequestParts, Request};
 use hexcab_chassis::Clock;
 use hexcab_proto::{
     convert::to_timestamp,
@@ -115,17 +115,6 @@ impl Recording {
     /// Describes the action of a request. Returns none for a request that changes nothing, and for
     /// riders and drivers.
     pub fn new(
-        login: Option<&Login>,
-        request: &mut Request,
-        address: IpAddr,
-        span: &Span,
-    ) -> Option<Self> {
-        let matched = request.extensions().get::<MatchedPath>().cloned();
-        let route = matched.as_ref().map_or("", MatchedPath::as_str);
-        Self::for_route(route, login, request, address, span)
-    }
-
-    pub(crate) fn for_route(
         route: &str,
         login: Option<&Login>,
         request: &mut Request,

@@ -59,6 +59,7 @@ pub struct Account {
     pub user: User,
     /// The partner fleet to which an operator is limited; none for the house.
     pub fleet: Option<FleetId>,
+    /// `None` for riders and drivers, and if the name of an operator has no role.
     pub operator_role: Option<OperatorRole>,
 }
 
@@ -78,12 +79,19 @@ impl Account {
             fleet: fleet.map(FleetId::new).transpose().ok()?,
             operator_role: match role {
                 Some(role) => Some(OperatorRole::parse(&role.to_uppercase())?),
-                None => user
-                    .operator()
-                    .is_ok()
-                    .then_some(OperatorRole::Administrator),
+                None => None,
             },
         })
+    }
+
+    /// Reads the name of a user who has a session in identity. During a rollout, the preceding
+    /// version of identity answers too, and it names every role but the administrator's.
+    pub fn from_session(name: &str) -> Option<Self> {
+        let mut account = Self::from_name(name)?;
+        if account.user.operator().is_ok() {
+            account.operator_role = account.operator_role.or(Some(OperatorRole::Administrator));
+        }
+        Some(account)
     }
 }
 
@@ -180,11 +188,20 @@ pub fn login(keys: &UserKeys, token: Option<&str>) -> Result<Login, Problem> {
         }
         TokenError::Invalid(_) | TokenError::Key(_) => invalid(),
     })?;
+    // Other issuers can have a claim `sid` too, but only identity writes it as `sessions/{uuid}`.
+    let session = claims.sid.and_then(|name| SessionId::from_name(&name).ok());
+    let account = match session {
+        Some(_) => Account::from_session(&claims.sub),
+        None => Account::from_name(&claims.sub),
+    };
     let Account {
         user,
         fleet,
         operator_role,
-    } = Account::from_name(&claims.sub).ok_or_else(invalid)?;
+    } = account.ok_or_else(invalid)?;
+    if user.operator().is_ok() && operator_role.is_none() {
+        return Err(role_missing());
+    }
     let until = Instant::now() + time_left(claims.exp, Clock::system().now().timestamp_millis());
     Ok(Login {
         user,
@@ -192,10 +209,9 @@ pub fn login(keys: &UserKeys, token: Option<&str>) -> Result<Login, Problem> {
         operator_role,
         approval: claims.approval.map(Arc::new),
         scopes: None,
-        session: claims.sid.and_then(|name| {
-            let id = SessionId::from_name(&name).ok()?;
-            let is_browser = false;
-            Some(LoginSession { id, is_browser })
+        session: session.map(|id| LoginSession {
+            id,
+            is_browser: false,
         }),
         until,
     })
@@ -213,6 +229,16 @@ fn invalid() -> Problem {
         "TOKEN_INVALID",
         "the token is not a valid user token; sign in again",
     )
+}
+
+fn role_missing() -> Problem {
+    let roles = OperatorRole::ALL.map(|role| role.as_str().to_lowercase());
+    let detail = format!(
+        "the token names no role for its operator; its issuer must write the subject as \
+         roles/{{role}}/operators/{{id}}, where the role is one of {}",
+        roles.join(", ")
+    );
+    Problem::unauthenticated("TOKEN_INVALID", detail)
 }
 
 /// The token in the header `Authorization: Bearer …`.
@@ -274,20 +300,18 @@ mod tests {
         let id = "7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
         let acme = || Some(FleetId::new("acme").unwrap());
         for (prefix, fleet, operator_role) in [
-            ("", None, Administrator),
-            ("fleets/acme/", acme(), Administrator),
-            ("roles/dispatcher/", None, Dispatcher),
-            ("fleets/acme/roles/dispatcher/", acme(), Dispatcher),
+            ("", None, None),
+            ("fleets/acme/", acme(), None),
+            ("roles/administrator/", None, Some(Administrator)),
+            ("fleets/acme/roles/dispatcher/", acme(), Some(Dispatcher)),
         ] {
             let name = format!("{prefix}operators/{id}");
             let account = Account::from_name(&name).unwrap();
             assert_eq!(
                 (account.fleet, account.operator_role),
-                (fleet, Some(operator_role)),
+                (fleet, operator_role),
                 "{name}"
             );
-            // A gateway that does not know fleets or roles refuses them.
-            assert_eq!(User::from_name(&name).is_some(), prefix.is_empty());
         }
         for bad in [
             format!("fleets/acme/drivers/{id}"),

@@ -127,7 +127,7 @@ async fn find(peers: &Peers, browser_secret: String) -> Result<KnownSession, Pro
     let request = FindBrowserSessionRequest { browser_secret };
     let sessions = &peers.identity()?.sessions;
     let found = call!(sessions, find_browser_session(request)).await?;
-    let account = Account::from_name(&found.account);
+    let account = Account::from_session(&found.account);
     let session = SessionId::from_name(&found.session).ok();
     let (account, id) = account.zip(session).ok_or_else(Problem::internal)?;
     Ok(KnownSession { id, account })

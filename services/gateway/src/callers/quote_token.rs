@@ -8,23 +8,17 @@
 
 use std::{sync::Arc, time::Duration};
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hexcab_chassis::token::keys::PublicKey;
-use hexcab_proto::pricing::v1::GetQuoteRequest;
 use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
 use http::StatusCode;
 use parking_lot::RwLock;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-use tonic::{Code, Status};
+use tonic::Status;
 
-use crate::{api::problem::Problem, call, peers::Peers};
+use crate::{api::problem::Problem, peers::Peers};
 
 const RETRY_AFTER: Duration = Duration::from_secs(2);
-
-/// What a client has sent as the token of a quote. It is an alias because releases name both types
-/// in the signatures of `Quoted::parse` and `RideStep::Request`.
-pub type QuoteToken = String;
 
 /// A quote that pricing has signed. It may be expired, used or for another rider: the trip service
 /// checks that, because a retry of an order is valid after its quote has expired.
@@ -68,13 +62,13 @@ impl QuoteVerifier {
     ///
     /// # Errors
     /// 400 QUOTE_FORGED, or 503 if the gateway has no key and cannot get it.
-    pub async fn verify(&self, token: &QuoteToken) -> Result<VerifiedQuote, Problem> {
+    pub async fn verify(&self, token: &str) -> Result<VerifiedQuote, Problem> {
         let claims = match self.signed_claims(token) {
             Some(claims) => claims,
             None => self.ask_pricing(token).await?,
         };
         Ok(VerifiedQuote {
-            token: token.clone(),
+            token: token.to_owned(),
             claims: Arc::new(claims),
         })
     }
@@ -89,8 +83,8 @@ impl QuoteVerifier {
         let learning = async {
             loop {
                 let pause = match self.learn_key().await {
-                    Err(status) if status.code() != Code::Unimplemented => RETRY_AFTER,
-                    Ok(()) | Err(_) => interval,
+                    Ok(()) => interval,
+                    Err(_) => RETRY_AFTER,
                 };
                 sleep(pause).await;
             }
@@ -99,7 +93,7 @@ impl QuoteVerifier {
         Ok(())
     }
 
-    fn signed_claims(&self, token: &QuoteToken) -> Option<QuoteClaims> {
+    fn signed_claims(&self, token: &str) -> Option<QuoteClaims> {
         let key = self.key.read().clone()?;
         key.verifier().verify(QUOTE_TOKEN_TYPE, token).ok()
     }
@@ -112,43 +106,12 @@ impl QuoteVerifier {
     }
 
     /// Verifies a token that may have a new key.
-    async fn ask_pricing(&self, token: &QuoteToken) -> Result<QuoteClaims, Problem> {
+    async fn ask_pricing(&self, token: &str) -> Result<QuoteClaims, Problem> {
         match self.learn_key().await {
-            Err(status) if status.code() == Code::Unimplemented => {
-                self.compare_with_stored(token).await
-            }
             Err(status) if self.key.read().is_none() => Err(status.into()),
             Ok(()) | Err(_) => self.signed_claims(token).ok_or_else(forged),
         }
     }
-
-    /// Verifies a token with a release of pricing that does not publish its key. That release signs
-    /// the stored quote again, and EdDSA is deterministic, so a genuine token equals its response.
-    async fn compare_with_stored(&self, token: &QuoteToken) -> Result<QuoteClaims, Problem> {
-        let stated = unverified_claims(token).ok_or_else(forged)?;
-        let request = GetQuoteRequest {
-            name: stated.quote.name(),
-        };
-        let stored = match call!(self.peers.pricing, get_quote(request)).await {
-            Ok(found) => found.quote.ok_or_else(Problem::internal)?,
-            Err(problem) if problem.reason == "QUOTE_UNKNOWN" => return Err(forged()),
-            Err(problem) => return Err(problem),
-        };
-        if stored.token == *token {
-            return Ok(stated);
-        }
-        // During an upgrade, replicas of two releases can write the same quote with different
-        // claims. The key of the newer one decides as soon as a retry reaches it.
-        let detail =
-            "the quote cannot be verified while pricing is upgraded; retry, or request a new quote";
-        let unavailable = Problem::new(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE", detail);
-        Err(unavailable.retry_after(RETRY_AFTER))
-    }
-}
-
-fn unverified_claims(token: &QuoteToken) -> Option<QuoteClaims> {
-    let json = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
-    serde_json::from_slice(&json).ok()
 }
 
 fn forged() -> Problem {

@@ -91,11 +91,6 @@ impl UserKeys {
                         self.learn(keys.collect());
                         interval
                     }
-                    // An older identity has one key, which is the one of the configuration.
-                    Err(status) if status.code() == tonic::Code::Unimplemented => {
-                        self.learn(Vec::new());
-                        interval
-                    }
                     Err(_) => RETRY_AFTER,
                 };
                 sleep(pause).await;

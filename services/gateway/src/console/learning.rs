@@ -47,20 +47,18 @@ pub struct Learning {
 }
 
 impl Learning {
-    pub fn new(peers: Arc<Peers>, clock: Clock, tasks: Tasks) -> Self {
+    pub fn new(
+        peers: Arc<Peers>,
+        clock: Clock,
+        tasks: Tasks,
+        worker_socket: Option<PathBuf>,
+    ) -> Self {
         Self {
             peers,
             clock,
             tasks,
             turn: Mutex::default(),
-            worker_socket: None,
-        }
-    }
-
-    pub(crate) fn with_worker(self, worker_socket: Option<PathBuf>) -> Self {
-        Self {
             worker_socket,
-            ..self
         }
     }
 

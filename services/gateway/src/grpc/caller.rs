@@ -213,12 +213,10 @@ impl CallerService for PublicApi {
         .await
     }
 
-    type WatchCallerTripStream = BoxStream<'static, Result<proto::WatchCallerTripResponse, Status>>;
-
     async fn watch_caller_trip(
         &self,
         request: Request<proto::WatchCallerTripRequest>,
-    ) -> Reply<Self::WatchCallerTripStream> {
+    ) -> Reply<BoxStream<'static, Result<proto::WatchCallerTripResponse, Status>>> {
         let admission = self.admission.clone();
         self.serve(request, |call, sent| async move {
             watch::open(call, &admission, sent.after_version).await

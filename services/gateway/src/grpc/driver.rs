@@ -13,13 +13,13 @@ use tonic::Request;
 use super::{
     call::{Call, PublicApi, Reply},
     requests::{
+        choice,
         profile::profile,
         required_text,
-        session::{completion, parse_ping},
+        session::{extras, parse_ping},
     },
     responses::{IntoProto as _, session::offer_to_proto},
 };
-use crate::sessions::driver::tapped::Remarks;
 use crate::{
     api::{problem::Problem, text::Label},
     rest::input::{Body, Driver},
@@ -30,7 +30,7 @@ use crate::{
             driver::{self, StepRequest},
         },
     },
-    sessions::driver::command::Step,
+    sessions::driver::command::{Completion, Step},
 };
 
 #[tonic::async_trait]
@@ -68,7 +68,7 @@ impl DriverTripService for PublicApi {
         request: Request<proto::AcceptOfferRequest>,
     ) -> Reply<proto::AcceptOfferResponse> {
         self.serve(request, |call, sent| async move {
-            let trip = execute(call, Step::Accept { epoch: sent.epoch }).await?;
+            let trip = execute(call, Step::Accept { epoch: sent.epoch }, None).await?;
             Ok(proto::AcceptOfferResponse { trip })
         })
         .await
@@ -79,7 +79,7 @@ impl DriverTripService for PublicApi {
         request: Request<proto::DeclineOfferRequest>,
     ) -> Reply<proto::DeclineOfferResponse> {
         self.serve(request, |call, sent| async move {
-            let trip = execute(call, Step::Decline { epoch: sent.epoch }).await?;
+            let trip = execute(call, Step::Decline { epoch: sent.epoch }, None).await?;
             Ok(proto::DeclineOfferResponse { trip })
         })
         .await
@@ -94,7 +94,7 @@ impl DriverTripService for PublicApi {
                 position: convert::point(sent.position, "position")?,
                 accuracy_m: sent.accuracy_m,
             };
-            let trip = execute_tapped(call, step, Some(sent.record_time_ms)).await?;
+            let trip = execute(call, step, Some(sent.record_time_ms)).await?;
             Ok(proto::ArriveTripResponse { trip })
         })
         .await
@@ -105,7 +105,7 @@ impl DriverTripService for PublicApi {
         request: Request<proto::StartTripRequest>,
     ) -> Reply<proto::StartTripResponse> {
         self.serve(request, |call, sent| async move {
-            let trip = execute_tapped(
+            let trip = execute(
                 call,
                 Step::Start { code: sent.code },
                 Some(sent.record_time_ms),
@@ -137,13 +137,15 @@ impl DriverTripService for PublicApi {
                 .position
                 .map(|at| convert::point(Some(at), "position"))
                 .transpose()?;
-            let step = completion(position, sent.metered, sent.extras, sent.paid_with)?;
-            let remarks = Remarks {
-                recorded_ms: Some(sent.record_time_ms),
+            let step = Step::Complete(Completion {
+                position,
+                metered: sent.metered,
+                extras: extras(sent.extras)?,
+                paid_with: choice(sent.paid_with, "paid_with")?.unwrap_or_default(),
                 is_unpaid: sent.is_unpaid,
                 is_amount_confirmed: sent.is_amount_confirmed,
-            };
-            let trip = execute_with(call, step, remarks).await?;
+            });
+            let trip = execute(call, step, Some(sent.record_time_ms)).await?;
             Ok(proto::CompleteTripResponse { trip })
         })
         .await
@@ -154,7 +156,7 @@ impl DriverTripService for PublicApi {
         request: Request<proto::ReleaseTripRequest>,
     ) -> Reply<proto::ReleaseTripResponse> {
         self.serve(request, |call, _| async move {
-            let trip = execute(call, Step::Release).await?;
+            let trip = execute(call, Step::Release, None).await?;
             Ok(proto::ReleaseTripResponse { trip })
         })
         .await
@@ -165,40 +167,23 @@ impl DriverTripService for PublicApi {
         request: Request<proto::ReportNoShowRequest>,
     ) -> Reply<proto::ReportNoShowResponse> {
         self.serve(request, |call, _| async move {
-            let trip = execute(call, Step::NoShow).await?;
+            let trip = execute(call, Step::NoShow, None).await?;
             Ok(proto::ReportNoShowResponse { trip })
         })
         .await
     }
 }
 
-async fn execute(call: Call, step: Step) -> Result<Option<proto::Trip>, Problem> {
-    execute_tapped(call, step, None).await
-}
-
-async fn execute_tapped(
-    call: Call,
+async fn execute(
+    mut call: Call,
     step: Step,
     recorded_ms: Option<i64>,
 ) -> Result<Option<proto::Trip>, Problem> {
-    execute_with(
-        call,
-        step,
-        Remarks {
-            recorded_ms,
-            ..Remarks::default()
-        },
-    )
-    .await
-}
-
-async fn execute_with(
-    mut call: Call,
-    step: Step,
-    remarks: Remarks,
-) -> Result<Option<proto::Trip>, Problem> {
     let request: StepRequest = call.argument()?;
-    let Json(trip) = request.with(remarks).execute(&call.gateway, step).await?;
+    let Json(trip) = request
+        .tapped(recorded_ms)
+        .execute(&call.gateway, step)
+        .await?;
     Ok(Some(trip.into_proto()))
 }
 

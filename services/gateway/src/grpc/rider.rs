@@ -98,12 +98,10 @@ impl RiderAppService for PublicApi {
         .await
     }
 
-    type WatchTripStream = BoxStream<'static, Result<proto::WatchTripResponse, Status>>;
-
     async fn watch_trip(
         &self,
         request: Request<proto::WatchTripRequest>,
-    ) -> Reply<Self::WatchTripStream> {
+    ) -> Reply<BoxStream<'static, Result<proto::WatchTripResponse, Status>>> {
         let admission = self.admission.clone();
         self.serve(request, |call, sent| async move {
             let updates = watch::open(call, &admission, sent.after_version).await?;

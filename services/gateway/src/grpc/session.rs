@@ -39,12 +39,11 @@ pub struct DriverApp(pub Arc<Gateway>);
 
 #[tonic::async_trait]
 impl DriverAppService for DriverApp {
-    type OpenSessionStream = stream::BoxStream<'static, Result<OpenSessionResponse, Status>>;
-
     async fn open_session(
         &self,
         request: Request<Streaming<OpenSessionRequest>>,
-    ) -> Result<Response<Self::OpenSessionStream>, Status> {
+    ) -> Result<Response<stream::BoxStream<'static, Result<OpenSessionResponse, Status>>>, Status>
+    {
         let (driver, login) = self
             .caller(OPEN_SESSION, &request)
             .and_then(|login| Ok((login.user.driver()?, login)))
@@ -69,7 +68,7 @@ impl DriverAppService for DriverApp {
         });
         // In a task, because tonic drops the response stream when the app leaves.
         self.0.tasks.spawn("driver-session", async move {
-            session.handle_received(incoming.boxed()).await;
+            session.handle_messages(incoming.boxed()).await;
             Ok(())
         });
         Ok(Response::new(

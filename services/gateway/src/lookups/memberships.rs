@@ -2,11 +2,10 @@
 //! or e-mail address. Identity knows the rider's number, and notification their confirmed address.
 
 use hexcab_proto::{
-    identity::v1::{ListMembershipsRequest, Membership, RemoveMemberRequest},
+    identity::v1::{ListMembershipsRequest, Membership},
     notification::v1::GetPreferencesRequest,
 };
 use hexcab_types::RiderId;
-use uuid::Uuid;
 
 use crate::{api::problem::Problem, call, cells::CellPeers, peers::Peers};
 
@@ -44,19 +43,6 @@ pub async fn list(
     Ok(call!(identity.customers, list_memberships(request))
         .await?
         .memberships)
-}
-
-/// The rider's memberships if they have a confirmed e-mail address in this cell, and else none.
-///
-/// # Errors
-/// The error of a service.
-#[deprecated = "it misses the addresses in other cells; use `confirmed_emails` and `list_all`"]
-pub async fn to_erase(peers: &Peers, rider: RiderId) -> Result<Vec<Membership>, Problem> {
-    let email = confirmed_email(peers, rider).await?;
-    if email.is_empty() {
-        return Ok(Vec::new());
-    }
-    list(peers, rider, email).await
 }
 
 /// The memberships of a number that has no account.
@@ -110,22 +96,4 @@ pub async fn list_all(
         }
     }
     Ok(all)
-}
-
-/// Removes the members of a rider who has been erased. This is needed only during an upgrade,
-/// while identity ignores the addresses in the erasure.
-///
-/// # Errors
-/// The error of the identity service.
-pub async fn erase(peers: &Peers, memberships: Vec<Membership>) -> Result<(), Problem> {
-    for membership in memberships {
-        let request = RemoveMemberRequest {
-            // A member that does not exist is no error, so the id need not be the same again.
-            request_id: Uuid::now_v7().to_string(),
-            customer: membership.payer.unwrap_or_default().customer,
-            member: membership.member.unwrap_or_default().name,
-        };
-        call!(peers.identity()?.orderers, remove_member(request)).await?;
-    }
-    Ok(())
 }

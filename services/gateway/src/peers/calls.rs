@@ -199,7 +199,7 @@ impl Peers {
     /// after a few seconds.
     ///
     /// # Errors
-    /// The error of pricing. UNIMPLEMENTED if its release does not publish the key.
+    /// The error of pricing.
     pub async fn quote_key(&self) -> Result<Vec<u8>, Status> {
         let mut pricing = self.pricing.client.clone();
         let response = pricing.get_quote_key(GetQuoteKeyRequest {}).await?;
@@ -234,11 +234,12 @@ impl Peers {
 
     /// Asks every service whether it is serving.
     pub async fn health(&self) -> Vec<(&'static str, Result<(), String>)> {
-        futures::future::join_all(
-            self.channels
-                .iter()
-                .map(async |(name, channel)| (*name, healthy(channel.clone()).await)),
-        )
+        futures::future::join_all(self.channels.iter().map(async |(name, channel)| {
+            (
+                *name,
+                serving(channel.clone(), hexcab_chassis::DEPENDENCIES_HEALTH).await,
+            )
+        }))
         .await
     }
 
@@ -263,14 +264,6 @@ pub fn required_trip(trip: Option<Trip>) -> Result<Trip, Problem> {
         tracing::error!("a response of the trip service contains no trip");
         Problem::internal()
     })
-}
-
-async fn healthy(channel: Channel) -> Result<(), String> {
-    match serving(channel.clone(), hexcab_chassis::DEPENDENCIES_HEALTH).await {
-        // Up to 0.1.5, the empty name says the same.
-        Err(code) if code == "NotFound" => serving(channel, "").await,
-        answer => answer,
-    }
 }
 
 async fn serving(channel: Channel, service: &str) -> Result<(), String> {

@@ -73,7 +73,6 @@ clients! {
     SingleSignOn = identity::single_sign_on_service_client::SingleSignOnServiceClient;
     TripSearch = trip::trip_search_service_client::TripSearchServiceClient;
     TrackErasure = location::track_erasure_service_client::TrackErasureServiceClient;
-    Tracks = trip::track_service_client::TrackServiceClient;
     Trips = trip::trip_service_client::TripServiceClient;
     Webhooks = notification::webhook_service_client::WebhookServiceClient;
 }

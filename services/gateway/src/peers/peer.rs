@@ -2,6 +2,7 @@
 
 use std::{future::Future, sync::Arc};
 
+use futures::future::BoxFuture;
 use hexcab_chassis::{client::Channel, retry::RetryBudget};
 use tonic::{Response, Status};
 
@@ -16,16 +17,20 @@ pub struct Peer<C> {
     budget: Arc<RetryBudget>,
 }
 
+/// One attempt of a call. It is boxed so that the retry loop is compiled once for an RPC, and not
+/// for each place that calls it.
+type Attempt<C, Q, A> = fn(C, Q) -> BoxFuture<'static, Result<Response<A>, Status>>;
+
 /// Calls a method of a service: `call!(peer, get_trip(request))` is a future with the response.
 /// `Peer::call` has the rules for retries.
-#[macro_export]
 macro_rules! call {
     ($peer:expr, $method:ident($request:expr)) => {
-        $peer.call($request, |mut client, request| async move {
-            client.$method(request).await
+        $peer.call($request, |mut client, request| {
+            Box::pin(async move { client.$method(request).await })
         })
     };
 }
+pub(crate) use call;
 
 impl<C: Client> Peer<C> {
     pub(super) fn new(channel: &Channel) -> Self {
@@ -39,15 +44,12 @@ impl<C: Client> Peer<C> {
     ///
     /// # Errors
     /// The service's error, as apps see it.
-    pub async fn call<Q: Clone, A, F>(
+    pub async fn call<Q: Clone, A>(
         &self,
         request: Q,
-        call: impl Fn(C, Q) -> F,
-    ) -> Result<A, Problem>
-    where
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        let again = || call(self.client.clone(), request.clone());
+        attempt: Attempt<C, Q, A>,
+    ) -> Result<A, Problem> {
+        let again = || attempt(self.client.clone(), request.clone());
         Ok(self.budget.run(again).await?.into_inner())
     }
 

@@ -31,7 +31,7 @@ use crate::{
         access::{Access, Scope},
         auth::{Authentication, Login, User},
         browser::Cookie,
-        quote_token::{QuoteToken, VerifiedQuote},
+        quote_token::VerifiedQuote,
         request_ids::{self, KeyText, idempotency_key},
     },
     gateway::Gateway,
@@ -347,7 +347,7 @@ impl<T: JsonSchema> Describe for Body<T> {
 }
 
 pub trait HasQuote: DeserializeOwned + Clone + Send + Sync + 'static {
-    fn quote(&self) -> &QuoteToken;
+    fn quote(&self) -> &str;
 }
 
 /// A JSON body with a quote, on a route that declares it with
@@ -361,9 +361,9 @@ pub struct Quoted<T>(pub T, pub VerifiedQuote);
 
 impl<T: HasQuote> Quoted<T> {
     /// Parses a body and adds the result to the request. Returns the token to verify.
-    pub fn parse(body: Result<Bytes, Problem>, extensions: &mut Extensions) -> Option<QuoteToken> {
+    pub fn parse(body: Result<Bytes, Problem>, extensions: &mut Extensions) -> Option<String> {
         let parsed: Result<T, Problem> = body.and_then(|bytes| read_json(&bytes));
-        let token = parsed.as_ref().ok().map(|body| body.quote().clone());
+        let token = parsed.as_ref().ok().map(|body| body.quote().to_owned());
         extensions.insert(parsed);
         token
     }

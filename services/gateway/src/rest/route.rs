@@ -58,7 +58,6 @@ use crate::{
         auth::Authentication,
         browser,
         fleet_access::{self, FleetRule},
-        quote_token::QuoteToken,
     },
     gateway::Gateway,
 };
@@ -91,9 +90,9 @@ pub struct Route {
     pub moves_money: bool,
     pub errors: &'static [(StatusCode, &'static str)],
     /// Describes the arguments and the result of the handler.
-    pub describe: fn(&mut Operation<'_>),
+    pub(crate) describe: fn(&mut Operation<'_>),
     /// How a request finds the trace of its ride. None if it is no step of a ride.
-    pub ride_step: Option<RideStep>,
+    pub(crate) ride_step: Option<RideStep>,
     handler: MethodRouter<Arc<Gateway>>,
 }
 
@@ -101,7 +100,7 @@ pub struct Route {
 #[derive(Clone, Copy)]
 pub enum RideStep {
     /// It requests a trip. The function is [`Quoted::parse`] for its body.
-    Request(fn(Result<Bytes, Problem>, &mut Extensions) -> Option<QuoteToken>),
+    Request(fn(Result<Bytes, Problem>, &mut Extensions) -> Option<String>),
     /// It changes the trip in its path.
     Command,
 }
@@ -126,7 +125,7 @@ macro_rules! methods {
         }
     )*};
 }
-methods! { get GET post POST put PUT patch PATCH delete DELETE }
+methods! { get GET post POST put PUT delete DELETE }
 
 /// A handler without its type. For each of axum's wrappers around a handler, the compiler proves
 /// again that the handler's future is `Send`, which would be a quarter of its time for this crate.
@@ -171,20 +170,20 @@ fn route(
 impl Route {
     /// Adds further sentences to the description.
     #[must_use]
-    pub fn details(mut self, details: &'static str) -> Self {
+    pub(crate) fn details(mut self, details: &'static str) -> Self {
         self.details = details;
         self
     }
 
     #[must_use]
-    pub fn calls(mut self, rpcs: &'static [&'static str]) -> Self {
+    pub(crate) fn calls(mut self, rpcs: &'static [&'static str]) -> Self {
         self.rpcs = rpcs;
         self
     }
 
     /// Opens the route to operators and API keys of partner fleets, for these objects.
     #[must_use]
-    pub fn for_fleets(mut self, rule: FleetRule) -> Self {
+    pub(crate) fn for_fleets(mut self, rule: FleetRule) -> Self {
         self.fleets = Some(rule);
         self
     }
@@ -193,14 +192,14 @@ impl Route {
     /// session has ended, and what the route changes lasts longer. Routes for operators who signed
     /// in always do this, unless they only read.
     #[must_use]
-    pub fn needs_session(mut self) -> Self {
+    pub(crate) fn needs_session(mut self) -> Self {
         self.needs_session = true;
         self
     }
 
     /// Receives the body with the limits of an [`Upload`], which the handler takes.
     #[must_use]
-    pub fn takes_upload(mut self) -> Self {
+    pub(crate) fn takes_upload(mut self) -> Self {
         self.takes_upload = true;
         self
     }
@@ -208,7 +207,7 @@ impl Route {
     /// Gives the handler [`crate::peers::REPORT_DEADLINE`], because it reads all rides of a period,
     /// or imports a whole file.
     #[must_use]
-    pub fn long_report(mut self) -> Self {
+    pub(crate) fn long_report(mut self) -> Self {
         self.is_long_report = true;
         self
     }
@@ -216,21 +215,21 @@ impl Route {
     /// Refuses the action while it cannot be written to the audit log. Routes that need
     /// `payments:write` always do this.
     #[must_use]
-    pub fn moves_money(mut self) -> Self {
+    pub(crate) fn moves_money(mut self) -> Self {
         self.moves_money = true;
         self
     }
 
     /// Continues the trace of the quote in the body. The handler takes the body as [`Quoted<T>`].
     #[must_use]
-    pub fn continues_quote<T: HasQuote>(mut self) -> Self {
+    pub(crate) fn continues_quote<T: HasQuote>(mut self) -> Self {
         self.ride_step = Some(RideStep::Request(Quoted::<T>::parse));
         self
     }
 
     /// Adds errors that follow neither from the arguments nor from the RPCs.
     #[must_use]
-    pub fn fails(mut self, errors: &'static [(StatusCode, &'static str)]) -> Self {
+    pub(crate) fn fails(mut self, errors: &'static [(StatusCode, &'static str)]) -> Self {
         self.errors = errors;
         self
     }
@@ -245,7 +244,7 @@ impl Route {
     }
 
     /// Adds the route to a router. Its access is checked before its handler runs.
-    pub fn add_to(
+    pub(crate) fn add_to(
         self,
         router: Router<Arc<Gateway>>,
         gateway: &Arc<Gateway>,

@@ -94,7 +94,7 @@ impl SecretPage {
 
 impl Describe for SecretPage {
     fn describe(operation: &mut Operation<'_>) {
-        operation.result_file("text/html", "The page.");
+        operation.result_file(&["text/html"], "The page.");
         operation.error_page(
             StatusCode::NOT_FOUND,
             "A page that says that the address is wrong or has ended.",

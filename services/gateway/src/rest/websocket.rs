@@ -1,9 +1,20 @@
 //! Upgrades a request to a WebSocket.
 
-use axum::extract::{WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection};
-use http::StatusCode;
+use std::sync::Arc;
 
-use crate::{api::problem::Problem, gateway::Gateway, sessions::heartbeat};
+use axum::extract::{WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection};
+use futures::stream::BoxStream;
+use http::StatusCode;
+use serde::Serialize;
+use tokio::sync::mpsc;
+
+use super::output::Upgraded;
+use crate::{
+    api::problem::Problem,
+    callers::auth::Login,
+    gateway::Gateway,
+    sessions::{heartbeat, registry::CloseSignal, ws},
+};
 
 /// The WebSocket subprotocol of the API. Browsers send it together with another protocol that
 /// contains the token ([`crate::callers::auth::subprotocol`]).
@@ -32,4 +43,39 @@ pub fn sized(
         // The buffer is cleared before each read, and most messages are positions of 200 bytes.
         .read_buffer_size(512)
         .write_buffer_size(0))
+}
+
+/// Accepts the upgrade. The WebSocket sends `messages`, passes what it receives to `handle_frames`,
+/// and ends with the login at the latest.
+pub fn serve<M, F>(
+    upgrade: WebSocketUpgrade,
+    gateway: Arc<Gateway>,
+    login: Login,
+    messages: mpsc::Receiver<M>,
+    close_signal: CloseSignal,
+    handle_frames: impl FnOnce(BoxStream<'static, ws::Frame>) -> F + Send + 'static,
+) -> Upgraded
+where
+    M: Serialize + Send + Sync + 'static,
+    F: Future<Output = ()> + Send + 'static,
+{
+    Upgraded(upgrade.on_upgrade(move |socket| async move {
+        let config = &gateway.config.session;
+        let running = ws::run(
+            socket,
+            messages,
+            close_signal.clone(),
+            config,
+            handle_frames,
+        );
+        ws::run_until_signed_out(
+            &gateway.withdrawals,
+            &gateway.browsers,
+            &gateway.peers,
+            &login,
+            close_signal,
+            running,
+        )
+        .await;
+    }))
 }

@@ -8,7 +8,7 @@
 
 mod errors;
 mod example;
-pub mod pages;
+pub(super) mod pages;
 pub mod sessions;
 
 use http::Method;

@@ -240,7 +240,7 @@ async fn process(
         Ok(permits) => permits,
         Err(problem) => return refuse(&span, problem),
     };
-    let mut recording = Recording::for_route(route, login, &mut request, client, &span);
+    let mut recording = Recording::new(route, login, &mut request, client, &span);
     request
         .extensions_mut()
         .insert(Authentication(authentication));

@@ -155,11 +155,7 @@ impl DriverSession {
     }
 
     /// Handles messages until the app sends no more and all its commands have a result.
-    pub async fn handle_messages(self, messages: impl Stream<Item = DriverInput> + Unpin) {
-        self.handle_received(messages.map(Received::from)).await;
-    }
-
-    pub(crate) async fn handle_received(self, messages: impl Stream<Item = Received> + Unpin) {
+    pub(crate) async fn handle_messages(self, messages: impl Stream<Item = Received> + Unpin) {
         let mut messages = turns::one_per_turn(messages);
         let mut commands: FuturesUnordered<BoxFuture<'_, ()>> = FuturesUnordered::new();
         let shown =
@@ -179,12 +175,7 @@ impl DriverSession {
                 }
                 Some(()) = commands.next(), if !commands.is_empty() => continue,
             };
-            let Some(Received {
-                input,
-                request_id,
-                remarks,
-            }) = message
-            else {
+            let Some(Received { input, request_id }) = message else {
                 is_open = false;
                 continue;
             };
@@ -203,9 +194,7 @@ impl DriverSession {
                     }
                 }
                 DriverInput::Command(command) => match self.admit(in_work) {
-                    Ok(()) => {
-                        sequence.push_step(self.execute(request_id, command, remarks).boxed())
-                    }
+                    Ok(()) => sequence.push_step(self.execute(request_id, command).boxed()),
                     Err(problem) => self.send_result(request_id, Err(problem)),
                 },
                 DriverInput::SuggestionReply(answer) => match self.admit(in_work) {
@@ -303,7 +292,7 @@ impl DriverSession {
         User::Driver(self.guard.user())
     }
 
-    async fn execute(&self, request_id: String, mut command: Command, remarks: tapped::Remarks) {
+    async fn execute(&self, request_id: String, mut command: Command) {
         let DriverContext {
             peers, trip_cache, ..
         } = &*self.context;
@@ -317,7 +306,7 @@ impl DriverSession {
         command.request = request_ids::scoped_request_id(self.user(), command.request);
         let outcome = match self.context.load.begin(Priority::Ride) {
             Ok(_permit) => {
-                let executed = tapped::execute(&self.context, self.guard.user(), command, remarks);
+                let executed = tapped::execute(&self.context, self.guard.user(), command);
                 Priority::Ride
                     .scope(executed)
                     .instrument(span.clone())

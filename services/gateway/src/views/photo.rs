@@ -104,6 +104,6 @@ impl IntoResponse for PhotoFile {
 
 impl Describe for PhotoFile {
     fn describe(operation: &mut Operation<'_>) {
-        operation.result_file_in(&[JPEG, PNG, WEBP], "The image, as it was uploaded.");
+        operation.result_file(&[JPEG, PNG, WEBP], "The image, as it was uploaded.");
     }
 }

@@ -1,11 +1,8 @@
 //! Finds or creates the rider for whom an operator books a trip on the phone.
 
 use hexcab_chassis::crash;
-use hexcab_proto::{
-    identity::v1::{AddRiderRequest, FindRiderRequest, FindRiderResponse},
-    trip::v1::ListTripsRequest,
-};
-use hexcab_types::{RequestId, RiderId};
+use hexcab_proto::identity::v1::{AddRiderRequest, FindRiderRequest, FindRiderResponse};
+use hexcab_types::RiderId;
 use http::StatusCode;
 
 use super::trip_payment::DEBTS_OPEN;
@@ -48,29 +45,17 @@ pub async fn find_rider(gateway: &Gateway, phone: String) -> Result<FindRiderRes
 ///
 /// # Errors
 /// The error of the identity service.
-pub async fn rider_to_quote(
-    gateway: &Gateway,
-    phone: String,
-    request: RequestId,
-) -> Result<RiderId, Problem> {
-    let found = find_rider(gateway, phone).await?;
-    // A retry must name the same rider.
-    Ok(rider_id(&found)?.unwrap_or_else(|| request.uuid().into()))
+pub async fn rider_to_quote(gateway: &Gateway, phone: String) -> Result<RiderId, Problem> {
+    rider_id(&find_rider(gateway, phone).await?)
 }
 
-/// The id that a number's account has or will get. `None` for a number without an account, if the
-/// release of identity does not derive ids.
-fn rider_id(found: &FindRiderResponse) -> Result<Option<RiderId>, Problem> {
+/// The id that a number's account has or will get.
+fn rider_id(found: &FindRiderResponse) -> Result<RiderId, Problem> {
     let name = found
         .rider
         .as_ref()
         .map_or(&found.new_rider, |rider| &rider.name);
-    if name.is_empty() {
-        return Ok(None);
-    }
-    RiderId::from_name(name)
-        .map(Some)
-        .map_err(|_| Problem::internal())
+    RiderId::from_name(name).map_err(|_| Problem::internal())
 }
 
 pub struct PhoneRider {
@@ -104,11 +89,7 @@ pub async fn rider_of(
     // A valid signature is not enough. Operators also get quotes for existing trips, whose rider
     // may have no account, and whoever gets an account with that id can read all of their trips.
     let found = find_rider(gateway, caller.phone.clone()).await?;
-    let is_for_caller = match rider_id(&found)? {
-        Some(rider) => rider == quoted_rider,
-        None => !has_trips(gateway, quoted_rider).await?,
-    };
-    if !is_for_caller {
+    if rider_id(&found)? != quoted_rider {
         return Err(not_your_quote());
     }
     let known = found.rider.map(|_| quoted_rider);
@@ -130,15 +111,6 @@ pub async fn rider_of(
         return Ok(quoted_rider);
     }
     Err(not_your_quote())
-}
-
-async fn has_trips(gateway: &Gateway, rider: RiderId) -> Result<bool, Problem> {
-    let request = ListTripsRequest {
-        rider: rider.name(),
-        page_size: 1,
-        ..ListTripsRequest::default()
-    };
-    Ok(!gateway.peers.list_trips(request).await?.trips.is_empty())
 }
 
 fn not_your_quote() -> Problem {

@@ -64,31 +64,6 @@ pub struct QuoteRequest {
     pub billing: Option<BillingBody>,
 }
 
-/// Gets the price of a ride for a rider. With a fleet, only its cars serve the ride. The
-/// caller finds the `payer` of the request's `billing`, once for all rides of a series.
-///
-/// # Errors
-/// 400 FIELD_INVALID for a need that nobody can choose, or the error of the pricing service.
-pub async fn create_quote(
-    gateway: &Gateway,
-    rider: RiderId,
-    request_id: RequestId,
-    ride: QuoteRequest,
-    fleet: Option<&FleetId>,
-    payer: Option<&Payer>,
-) -> Result<QuoteView, Problem> {
-    create_quote_at(
-        gateway,
-        rider,
-        request_id,
-        ride,
-        fleet,
-        payer,
-        PriceBasis::Tariff,
-    )
-    .await
-}
-
 pub(crate) enum PriceBasis {
     Tariff,
     Agreed(Money),
@@ -101,7 +76,12 @@ pub(crate) enum PriceBasis {
     },
 }
 
-pub(crate) async fn create_quote_at(
+/// Gets the price of a ride for a rider. With a fleet, only its cars serve the ride. The
+/// caller finds the `payer` of the request's `billing`, once for all rides of a series.
+///
+/// # Errors
+/// 400 FIELD_INVALID for a need that nobody can choose, or the error of the pricing service.
+pub(crate) async fn create_quote(
     gateway: &Gateway,
     rider: RiderId,
     request_id: RequestId,

@@ -8,9 +8,7 @@ use hexcab_proto::{
     trip::v1::{ListTripsRequest, PaymentMethod, SettleTripRequest, Trip},
 };
 use hexcab_types::TripId;
-use http::StatusCode;
 
-use super::order::change::releases_holds;
 use crate::{
     api::problem::Problem,
     call,
@@ -20,10 +18,8 @@ use crate::{
     },
     gateway::Gateway,
     peers::{Peers, required_trip},
-    sessions::trip_state::is_terminal,
 };
 
-pub const PAYMENT_METHOD_FIXED: (StatusCode, &str) = (StatusCode::CONFLICT, "PAYMENT_METHOD_FIXED");
 const ENDED: [&str; 3] = ["TRIP_COMPLETED", "TRIP_CANCELLED", "TRIP_EXPIRED"];
 
 /// Returns the trip, and the correction if the trip had ended.
@@ -39,7 +35,6 @@ pub async fn settle(
 ) -> Result<(Trip, Option<payment::Correction>), Problem> {
     let peers = &gateway.peers;
     check_driver(peers, trip, &request.driver).await?;
-    check_hold(peers, trip, &request).await?;
     // The trip service is always asked first, because a retry must get its first answer.
     match call!(peers.trip, settle_trip(request.clone())).await {
         Ok(settled) => return Ok((required_trip(settled.trip)?, None)),
@@ -102,24 +97,4 @@ async fn check_driver(peers: &Peers, trip: &Trip, driver: &str) -> Result<(), Pr
         call!(identity.drivers, get_driver(request)).await?;
     }
     Ok(())
-}
-
-/// A ride by card that was paid in the car must not be paid twice.
-async fn check_hold(
-    peers: &Peers,
-    trip: &Trip,
-    request: &SettleTripRequest,
-) -> Result<(), Problem> {
-    let is_paid_in_car = is_positive(request.collected.as_ref())
-        || request.paid_with() != PaymentMethod::Unspecified;
-    let has_hold = trip.payment_method() == PaymentMethod::Card && !is_terminal(trip.state());
-    if !(is_paid_in_car && has_hold) || releases_holds(peers, trip).await {
-        return Ok(());
-    }
-    let (status, reason) = PAYMENT_METHOD_FIXED;
-    Err(Problem::new(
-        status,
-        reason,
-        "the payment service cannot release the hold now; try again when it is back and upgraded",
-    ))
 }

@@ -14,10 +14,7 @@ use std::{collections::BTreeSet, path::Path};
 
 use futures::future::join_all;
 use hexcab_gateway::{
-    Config,
-    callers::access::{Access, Role, Scope, Scopes},
-    grpc,
-    routes::{groups, route::Route},
+    Access, Config, Role, Route, SESSION_RPC_ACCESS, Scope, Scopes, routes::groups,
 };
 use hexcab_testkit::eventually;
 use hexcab_types::OperatorRole;
@@ -359,7 +356,7 @@ async fn every_rpc_for_apps_accepts_only_the_declared_roles() {
                 .iter()
                 .map(|rpc| format!("{}/{}", service.name(), rpc.name()))
         });
-    let declared: Vec<String> = grpc::ACCESS.map(|(rpc, _)| rpc.to_owned()).into();
+    let declared: Vec<String> = SESSION_RPC_ACCESS.map(|(rpc, _)| rpc.to_owned()).into();
     let without_route = rpcs.filter(|rpc| {
         !hexcab_proto::REST_ROUTES
             .iter()
@@ -368,7 +365,7 @@ async fn every_rpc_for_apps_accepts_only_the_declared_roles() {
     assert_eq!(without_route.collect::<Vec<_>>(), declared);
 
     let harness = Harness::open().await;
-    let [(_, access)] = grpc::ACCESS;
+    let [(_, access)] = SESSION_RPC_ACCESS;
     for role in [Role::Rider, Role::Driver, Role::Operator, Role::Stranger] {
         let token = user(role).map(|name| harness.token(&name));
         let code = open_session(&harness, token.as_deref()).await;

@@ -7,7 +7,7 @@ use serde_json::json;
 use tokio_tungstenite::tungstenite::{self, client::IntoClientRequest as _};
 use uuid::Uuid;
 
-use crate::harness::{Harness, driver, now_s, read, rider};
+use crate::harness::{Harness, driver, now_s, operator, read, rider};
 
 #[tokio::test]
 async fn every_invalid_token_has_a_reason() {
@@ -52,6 +52,36 @@ async fn every_invalid_token_has_a_reason() {
         }
     }
     assert!(harness.peers.calls("list_trips").is_empty());
+}
+
+#[tokio::test]
+async fn a_token_without_a_role_is_refused_unless_identity_has_issued_it() {
+    let harness = Harness::open().await;
+    let list_keys = async |subject: String, sid: Option<String>| {
+        let mut claims = user_claims(subject, now_s(), 600);
+        claims.sid = sid;
+        let token = harness.signer.sign(USER_TOKEN_TYPE, &claims).unwrap();
+        let request = harness.client.get(harness.url("/v1/operator/keys"));
+        read(request.bearer_auth(token)).await
+    };
+    for (subject, sid) in [
+        (operator(), None),
+        (format!("fleets/acme/{}", operator()), None),
+        // OpenID providers write this claim too.
+        (operator(), Some(Uuid::new_v4().to_string())),
+    ] {
+        let refused = list_keys(subject, sid).await.refused(401, "TOKEN_INVALID");
+        let detail = refused.body["detail"].as_str().unwrap();
+        assert!(detail.contains("roles/{role}/operators/{id}"), "{detail}");
+    }
+    let named = list_keys(format!("roles/administrator/{}", operator()), None).await;
+    assert_eq!(named.status, 200, "{named:?}");
+
+    let session = || Some(format!("sessions/{}", Uuid::new_v4()));
+    let of_identity = list_keys(operator(), session()).await;
+    assert_eq!(of_identity.status, 200, "{of_identity:?}");
+    let viewer = list_keys(format!("roles/viewer/{}", operator()), session()).await;
+    viewer.refused(403, "WRONG_ROLE");
 }
 
 #[tokio::test]

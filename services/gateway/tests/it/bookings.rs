@@ -11,7 +11,7 @@ use tonic::{Code, Request, Response};
 use uuid::Uuid;
 
 use crate::{
-    harness::{Harness, HttpResponse, User, driver, id, read, rider, trip},
+    harness::{Harness, HttpResponse, User, driver, id, operator, read, rider, trip},
     peers::{ACCOUNT, FakeServer, GrpcResult, Peers, refuse, signed_quote},
 };
 
@@ -159,10 +159,6 @@ impl pb::booking_service_server::BookingService for FakeServer {
         self.0.put(&trip);
         Ok(Response::new(pb::EndPromiseResponse { trip: Some(trip) }))
     }
-}
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
 }
 
 /// Sends a request that needs an idempotency key.

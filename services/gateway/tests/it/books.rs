@@ -2,7 +2,7 @@
 
 use hexcab_proto::payment::v1::{self as payment, books_service_server::BooksService};
 use serde_json::json;
-use tonic::{Request, Response};
+use tonic::{Request, Response, codegen::BoxStream};
 use uuid::Uuid;
 
 use crate::{
@@ -48,22 +48,23 @@ impl BooksService for FakeServer {
         }))
     }
 
-    async fn export_books(
+    async fn stream_books(
         &self,
-        request: Request<payment::ExportBooksRequest>,
-    ) -> GrpcResult<payment::ExportBooksResponse> {
-        let request = self.0.record("export_books", request)?;
+        request: Request<payment::StreamBooksRequest>,
+    ) -> GrpcResult<BoxStream<payment::StreamBooksResponse>> {
+        let request = self.0.record("stream_books", request)?;
         let file = request.file();
         let period = request.period.unwrap_or_default();
         let content = format!(
             "{file:?} {} {} {} {}",
             period.city, period.first_day, period.last_day, request.language
         );
-        Ok(Response::new(payment::ExportBooksResponse {
+        let part = payment::StreamBooksResponse {
             file_name: "books.csv".to_owned(),
             content_type: "text/csv".to_owned(),
             content: content.into_bytes(),
-        }))
+        };
+        Ok(Response::new(Box::pin(tokio_stream::once(Ok(part)))))
     }
 }
 
@@ -88,7 +89,6 @@ async fn an_operator_gets_the_reports_and_files_of_a_period() {
     assert_eq!(shift["driver"], driver, "{shifts:?}");
     assert_eq!(shift["cash"]["amount_minor"], 500);
 
-    // Like payment of 0.1.4, the fake has no StreamBooks. The scenarios use the real one.
     let file = get("file", "&file=open_items&language=de").await;
     assert_eq!(file.body, "OpenItems sf 2026-12-01 2026-12-31 de");
     get("file", "&file=pdf").await.refused(400, "FIELD_INVALID");

@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use crate::{
     harness::{Harness, id, rider, trip, usd},
-    peers::{FakeServer, GrpcResult, refuse, signed_quote},
+    peers::{FakeServer, GrpcResult, record_only, refuse, signed_quote},
 };
 
 const CARD: &str = "cards/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
@@ -33,6 +33,10 @@ fn card() -> payment::Card {
 
 #[tonic::async_trait]
 impl PaymentMethodService for FakeServer {
+    record_only! {
+        remove_card(payment::RemoveCardRequest) -> payment::RemoveCardResponse;
+    }
+
     async fn add_card(
         &self,
         request: Request<payment::AddCardRequest>,
@@ -76,14 +80,6 @@ impl PaymentMethodService for FakeServer {
             debts: if owes { vec![usd(250)] } else { Vec::new() },
             releases_holds: Default::default(),
         }))
-    }
-
-    async fn remove_card(
-        &self,
-        request: Request<payment::RemoveCardRequest>,
-    ) -> GrpcResult<payment::RemoveCardResponse> {
-        self.0.record("remove_card", request)?;
-        Ok(Response::new(payment::RemoveCardResponse {}))
     }
 }
 

@@ -3,11 +3,7 @@
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::harness::Harness;
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
-}
+use crate::harness::{Harness, operator};
 
 #[tokio::test]
 async fn a_customer_can_be_sent_back_as_it_was_received() {

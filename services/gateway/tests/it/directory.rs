@@ -6,11 +6,10 @@ use hexcab_proto::{
 };
 use serde_json::{Value, json};
 use tonic::{Request, Response};
-use uuid::Uuid;
 
 use crate::{
     fleets::{of_acme, trip_of_acme},
-    harness::{Harness, driver, id, rider},
+    harness::{Harness, driver, id, operator, rider},
     peers::{ACCOUNT, FakeServer, GrpcResult},
 };
 
@@ -58,10 +57,6 @@ impl DirectoryService for FakeServer {
             erased: Vec::new(),
         }))
     }
-}
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
 }
 
 #[tokio::test]

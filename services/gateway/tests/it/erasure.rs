@@ -88,6 +88,8 @@ async fn a_driver_is_not_erased_while_their_last_rider_is_being_charged() {
             answered.refused(409, "PAYMENT_OPEN");
         } else {
             assert_eq!(answered.status, 200, "{answered:?}");
+            let erased = harness.peers.calls("erase_tracks").pop().unwrap();
+            assert!(erased.body.contains(&name), "{erased:?}");
         }
     }
 }

@@ -6,15 +6,19 @@ use hexcab_proto::{
     trip::v1::{Block, BlockedBy, State},
 };
 use serde_json::{Value, json};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response};
 
 use crate::{
     harness::{Harness, driver, id, offered, then},
-    peers::{FakeServer, GrpcResult},
+    peers::{FakeServer, GrpcResult, record_only},
 };
 
 #[tonic::async_trait]
 impl PrivacyService for FakeServer {
+    record_only! {
+        erase_account(pb::EraseAccountRequest) -> pb::EraseAccountResponse;
+    }
+
     async fn export_account(
         &self,
         request: Request<pb::ExportAccountRequest>,
@@ -25,21 +29,6 @@ impl PrivacyService for FakeServer {
             driver,
             ..pb::ExportAccountResponse::default()
         }))
-    }
-
-    async fn find_accounts(
-        &self,
-        _: Request<pb::FindAccountsRequest>,
-    ) -> GrpcResult<pb::FindAccountsResponse> {
-        Err(Status::unimplemented("no test calls this method"))
-    }
-
-    async fn erase_account(
-        &self,
-        request: Request<pb::EraseAccountRequest>,
-    ) -> GrpcResult<pb::EraseAccountResponse> {
-        self.0.record("erase_account", request)?;
-        Ok(Response::new(pb::EraseAccountResponse::default()))
     }
 }
 

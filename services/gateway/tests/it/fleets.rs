@@ -1,7 +1,7 @@
 //! Tests of partner fleets and of rides that they hand to each other, with the fakes of both
 //! services. `access/fleets` has what their operators may use.
 
-use hexcab_gateway::callers::{auth::User, request_ids::scoped_request_id};
+use hexcab_gateway::{User, scoped_request_id};
 use hexcab_proto::{
     convert::to_timestamp,
     identity::v1::{self as identity, fleet_service_server::FleetService},
@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 use crate::{
     harness::{Harness, PICKUP, driver, evening, id, rider, trip, usd},
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{FakeServer, GrpcResult, record_only, refuse},
 };
 
 pub const ACME: &str = "fleets/acme";
@@ -37,6 +37,10 @@ pub fn trip_of_acme(state: State) -> Trip {
 
 #[tonic::async_trait]
 impl FleetService for FakeServer {
+    record_only! {
+        move_driver(identity::MoveDriverRequest) -> identity::MoveDriverResponse;
+    }
+
     async fn save_fleet(
         &self,
         request: Request<identity::SaveFleetRequest>,
@@ -62,18 +66,14 @@ impl FleetService for FakeServer {
             fleets: vec![fleet(ACME, false), fleet("fleets/eager", true)],
         }))
     }
-
-    async fn move_driver(
-        &self,
-        request: Request<identity::MoveDriverRequest>,
-    ) -> GrpcResult<identity::MoveDriverResponse> {
-        self.0.record("move_driver", request)?;
-        Ok(Response::new(identity::MoveDriverResponse {}))
-    }
 }
 
 #[tonic::async_trait]
 impl HandoverService for FakeServer {
+    record_only! {
+        end_handover(trip::EndHandoverRequest) -> trip::EndHandoverResponse;
+    }
+
     async fn offer_handover(
         &self,
         request: Request<trip::OfferHandoverRequest>,
@@ -115,14 +115,6 @@ impl HandoverService for FakeServer {
         Ok(Response::new(trip::AcceptHandoverResponse {
             handover: Some(handover),
         }))
-    }
-
-    async fn end_handover(
-        &self,
-        request: Request<trip::EndHandoverRequest>,
-    ) -> GrpcResult<trip::EndHandoverResponse> {
-        self.0.record("end_handover", request)?;
-        Ok(Response::new(trip::EndHandoverResponse {}))
     }
 
     async fn list_handovers(

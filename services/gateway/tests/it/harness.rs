@@ -23,7 +23,10 @@ use tokio_util::sync::CancellationToken;
 pub use self::{
     client::{HttpResponse, User, Ws, read},
     spans::spans_with,
-    trips::{PICKUP, RIDE, RIDE_TRACE, driver, event, id, offered, ping, rider, then, trip, usd},
+    trips::{
+        PICKUP, RIDE, RIDE_TRACE, driver, event, id, offered, operator, ping, rider, then, trip,
+        usd,
+    },
 };
 use crate::peers::{self, Peers};
 
@@ -154,9 +157,15 @@ impl Harness {
         self.token_for(name, TOKEN_TTL_S)
     }
 
-    /// A token that expires after `ttl_s` seconds.
+    /// A token that expires after `ttl_s` seconds. An operator whose name has no role gets that of
+    /// an administrator.
     pub fn token_for(&self, name: &str, ttl_s: i64) -> String {
-        let claims = user_claims(name.to_owned(), now_s(), ttl_s);
+        let subject = if name.contains("roles/") {
+            name.to_owned()
+        } else {
+            name.replace("operators/", "roles/administrator/operators/")
+        };
+        let claims = user_claims(subject, now_s(), ttl_s);
         self.signer.sign(USER_TOKEN_TYPE, &claims).unwrap()
     }
 

@@ -9,7 +9,7 @@ use tonic::{Code, Request, Response};
 
 use crate::{
     harness::{Harness, driver, evening, id, offered, read, rider, trip},
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{FakeServer, GrpcResult, record_only, refuse},
 };
 
 /// The key of a link is the id of its trip. This is before it for the link of an offer.
@@ -28,6 +28,11 @@ fn link(trip: &trip::Trip, driver: &str) -> trip::Link {
 
 #[tonic::async_trait]
 impl LinkService for FakeServer {
+    record_only! {
+        set_text_offers(trip::SetTextOffersRequest) -> trip::SetTextOffersResponse;
+        list_text_offer_drivers(trip::ListTextOfferDriversRequest) -> trip::ListTextOfferDriversResponse;
+    }
+
     async fn create_follow_link(
         &self,
         request: Request<trip::CreateFollowLinkRequest>,
@@ -79,22 +84,6 @@ impl LinkService for FakeServer {
         is_known
             .then(|| Response::new(trip::EndFollowLinkResponse {}))
             .ok_or_else(|| refuse(Code::NotFound, "TRIP_NOT_FOUND"))
-    }
-
-    async fn set_text_offers(
-        &self,
-        request: Request<trip::SetTextOffersRequest>,
-    ) -> GrpcResult<trip::SetTextOffersResponse> {
-        self.0.record("set_text_offers", request)?;
-        Ok(Response::new(trip::SetTextOffersResponse {}))
-    }
-
-    async fn list_text_offer_drivers(
-        &self,
-        request: Request<trip::ListTextOfferDriversRequest>,
-    ) -> GrpcResult<trip::ListTextOfferDriversResponse> {
-        self.0.record("list_text_offer_drivers", request)?;
-        Ok(Response::new(trip::ListTextOfferDriversResponse::default()))
     }
 }
 

@@ -11,11 +11,7 @@ use hexcab_types::Timestamp;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::harness::{Harness, PICKUP, Ws, driver, id, offered, then, trip};
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
-}
+use crate::harness::{Harness, PICKUP, Ws, driver, id, offered, operator, then, trip};
 
 /// Waits for a message with this field, and returns the field.
 async fn receive(app: &mut Ws, field: &str) -> Value {

@@ -53,7 +53,6 @@ mod quote_tokens;
 mod ratings;
 mod receipts;
 mod reference;
-mod released;
 mod rest;
 mod rider_ws;
 mod sign_in;

@@ -25,12 +25,17 @@ use tonic::{Request, Response, Streaming, codegen::BoxStream};
 use crate::{
     grpc::App,
     harness::{Harness, PICKUP, driver, evening, id, offered, rider, then, usd},
-    peers::{FakeServer, GrpcResult},
+    peers::{FakeServer, GrpcResult, record_only},
 };
 
 /// Every user has the messages of `Peers::messages`.
 #[tonic::async_trait]
 impl NotificationService for FakeServer {
+    record_only! {
+        report_undelivered_text(pb::ReportUndeliveredTextRequest) -> pb::ReportUndeliveredTextResponse;
+        report_paused_driver(pb::ReportPausedDriverRequest) -> pb::ReportPausedDriverResponse;
+    }
+
     async fn list_messages(
         &self,
         request: Request<pb::ListMessagesRequest>,
@@ -54,22 +59,6 @@ impl NotificationService for FakeServer {
         Ok(Response::new(pb::AcknowledgeMessagesResponse {
             acknowledged_seq: request.seq,
         }))
-    }
-
-    async fn report_undelivered_text(
-        &self,
-        request: Request<pb::ReportUndeliveredTextRequest>,
-    ) -> GrpcResult<pb::ReportUndeliveredTextResponse> {
-        self.0.record("report_undelivered_text", request)?;
-        Ok(Response::new(pb::ReportUndeliveredTextResponse {}))
-    }
-
-    async fn report_paused_driver(
-        &self,
-        request: Request<pb::ReportPausedDriverRequest>,
-    ) -> GrpcResult<pb::ReportPausedDriverResponse> {
-        self.0.record("report_paused_driver", request)?;
-        Ok(Response::new(pb::ReportPausedDriverResponse {}))
     }
 
     async fn send_message(
@@ -160,12 +149,8 @@ impl WebhookService for FakeServer {
 
 #[tonic::async_trait]
 impl DeviceService for FakeServer {
-    async fn list_devices(
-        &self,
-        request: Request<pb::ListDevicesRequest>,
-    ) -> GrpcResult<pb::ListDevicesResponse> {
-        self.0.record("list_devices", request)?;
-        Ok(Response::new(pb::ListDevicesResponse::default()))
+    record_only! {
+        list_devices(pb::ListDevicesRequest) -> pb::ListDevicesResponse;
     }
 
     async fn add_device(

@@ -7,7 +7,7 @@ use tonic::{Code, Request, Response};
 use uuid::Uuid;
 
 use crate::{
-    harness::{Harness, HttpResponse, driver, rider, trip, usd},
+    harness::{Harness, HttpResponse, driver, operator, rider, trip, usd},
     peers::{FakeServer, GrpcResult, refuse},
 };
 
@@ -52,16 +52,6 @@ impl pb::objection_service_server::ObjectionService for FakeServer {
         }
         Ok(Response::new(pb::CreateObjectionResponse {
             objection: Some(objection(&request.user, &request.trip)),
-        }))
-    }
-
-    async fn get_objection(
-        &self,
-        request: Request<pb::GetObjectionRequest>,
-    ) -> GrpcResult<pb::GetObjectionResponse> {
-        let request = self.0.record("get_objection", request)?;
-        Ok(Response::new(pb::GetObjectionResponse {
-            objection: Some(named(request.name)),
         }))
     }
 
@@ -150,10 +140,6 @@ impl payment::compensation_service_server::CompensationService for FakeServer {
         self.0.record("compensate_driver", request)?;
         Ok(Response::new(payment::CompensateDriverResponse {}))
     }
-}
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
 }
 
 /// A gateway whose payment service is a fake, too.

@@ -12,21 +12,16 @@ use hexcab_proto::{
 };
 use serde_json::{Value, json};
 use tonic::Code;
-use uuid::Uuid;
 
 use crate::{
     access::open,
     bookings::with_key,
     fleets::of_acme,
-    harness::{Harness, HttpResponse, User, id, rider, trip},
+    harness::{Harness, HttpResponse, User, id, operator, rider, trip},
     peers::{ACCOUNT, CUSTOMER, MEMBER_EMAIL, VOUCHER_CODE, refuse, signed_quote},
 };
 
 const PHONE: &str = "+14155550100";
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
-}
 
 fn of_clinic() -> Value {
     json!({"customer": id(CUSTOMER), "cost_centre": "A", "fields": [{"label": "Patient", "value": "P-17"}]})

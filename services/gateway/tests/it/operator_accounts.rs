@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use crate::{
     harness::{Harness, User, evening, id, rider, spans_with, trip},
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{FakeServer, GrpcResult, record_only, refuse},
 };
 
 pub const OPERATOR: &str = "operators/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
@@ -36,6 +36,10 @@ pub fn tokens() -> Option<pb::Tokens> {
 
 #[tonic::async_trait]
 impl OperatorService for FakeServer {
+    record_only! {
+        remove_operator(pb::RemoveOperatorRequest) -> pb::RemoveOperatorResponse;
+    }
+
     async fn invite_operator(
         &self,
         request: Request<pb::InviteOperatorRequest>,
@@ -116,14 +120,6 @@ impl OperatorService for FakeServer {
             operator: Some(operator),
         }))
     }
-
-    async fn remove_operator(
-        &self,
-        request: Request<pb::RemoveOperatorRequest>,
-    ) -> GrpcResult<pb::RemoveOperatorResponse> {
-        self.0.record("remove_operator", request)?;
-        Ok(Response::new(pb::RemoveOperatorResponse {}))
-    }
 }
 
 /// A key with the scopes that its secret names: `hexcab_key_trips:read,trips:write`. One of a fleet
@@ -146,6 +142,10 @@ fn key(secret: &str) -> pb::ApiKey {
 
 #[tonic::async_trait]
 impl ApiKeyService for FakeServer {
+    record_only! {
+        end_api_key(pb::EndApiKeyRequest) -> pb::EndApiKeyResponse;
+    }
+
     async fn create_api_key(
         &self,
         request: Request<pb::CreateApiKeyRequest>,
@@ -167,14 +167,6 @@ impl ApiKeyService for FakeServer {
             keys: vec![key("hexcab_key_trips:read")],
             next_page_token: "next".to_owned(),
         }))
-    }
-
-    async fn end_api_key(
-        &self,
-        request: Request<pb::EndApiKeyRequest>,
-    ) -> GrpcResult<pb::EndApiKeyResponse> {
-        self.0.record("end_api_key", request)?;
-        Ok(Response::new(pb::EndApiKeyResponse {}))
     }
 
     async fn set_api_key_customers(

@@ -4,18 +4,13 @@
 use hexcab_proto::trip::v1::{Passenger, Place, State, Stop, Trip};
 use hexcab_types::Point;
 use serde_json::{Value, json};
-use uuid::Uuid;
 
 use crate::{
     bookings::with_key,
     fleets::{ACME, of_acme},
-    harness::{Harness, PICKUP, driver, id, offered, read, rider, then, trip},
+    harness::{Harness, PICKUP, driver, id, offered, operator, read, rider, then, trip},
     peers::{ACCOUNT, signed_quote},
 };
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
-}
 
 /// A quote in San Francisco for [`ACCOUNT`], with two stops.
 fn quote(pickup_lat: f64) -> String {

@@ -11,7 +11,7 @@ use tonic::{Code, Request, Response};
 use crate::{
     harness::{Harness, HttpResponse, id, read, rider},
     operator_accounts::{OPERATOR, SESSION, action, tokens, until_recorded},
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{FakeServer, GrpcResult, record_only, refuse},
 };
 
 const PASSKEY: &str = "passkeys/0198c0de-6f3e-7f43-8e3a-1a2b3c4d5e71";
@@ -28,6 +28,10 @@ fn passkey(title: &str) -> pb::Passkey {
 
 #[tonic::async_trait]
 impl PasskeyService for FakeServer {
+    record_only! {
+        remove_passkey(pb::RemovePasskeyRequest) -> pb::RemovePasskeyResponse;
+    }
+
     async fn prepare_passkey(
         &self,
         request: Request<pb::PreparePasskeyRequest>,
@@ -68,14 +72,6 @@ impl PasskeyService for FakeServer {
         Ok(Response::new(pb::RenamePasskeyResponse {
             passkey: Some(passkey(&request.title)),
         }))
-    }
-
-    async fn remove_passkey(
-        &self,
-        request: Request<pb::RemovePasskeyRequest>,
-    ) -> GrpcResult<pb::RemovePasskeyResponse> {
-        self.0.record("remove_passkey", request)?;
-        Ok(Response::new(pb::RemovePasskeyResponse {}))
     }
 
     async fn prepare_passkey_sign_in(

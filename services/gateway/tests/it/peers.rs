@@ -42,6 +42,7 @@ use hexcab_proto::{
     location::v1::{
         GetDriverPositionResponse, GetDriverTrackResponse, Ping, WatchAreaResponse,
         location_service_server::LocationServiceServer,
+        track_erasure_service_server::TrackErasureServiceServer,
     },
     notification::v1::{
         Alert, Line, Message, alert_service_server::AlertServiceServer,
@@ -105,8 +106,6 @@ pub struct Peers {
     /// The quotes for customers by name.
     pub quotes: Mutex<HashMap<String, Quote>>,
     pub quote_key: Mutex<QuoteKey>,
-    /// The ids that identity derives for numbers without an account. Other numbers get none.
-    pub new_riders: Mutex<HashMap<String, String>>,
     /// The e-mail address of every user, and whether they have confirmed it.
     pub email: Mutex<Option<(String, bool)>>,
     /// The riders without a debt.
@@ -284,6 +283,7 @@ pub async fn serve_on(peers: Arc<Peers>, tasks: &Tasks, listener: TcpListener) -
         .add_service(CreditServiceServer::new(server.clone()))
         .add_service(BooksServiceServer::new(server.clone()))
         .add_service(InvoiceServiceServer::new(server.clone()))
+        .add_service(TrackErasureServiceServer::new(server.clone()))
         .add_service(LocationServiceServer::new(server))
         .serve_with_incoming_shutdown(
             TcpListenerStream::new(listener),
@@ -297,3 +297,22 @@ pub async fn serve_on(peers: Arc<Peers>, tasks: &Tasks, listener: TcpListener) -
 pub struct FakeServer(pub Arc<Peers>);
 
 pub type GrpcResult<T> = Result<Response<T>, Status>;
+
+/// Implements RPCs that record their call and return an empty response. `async_trait` does not look
+/// into macros, so the signature is the one that it would generate.
+macro_rules! record_only {
+    ($($method:ident($request:ty) -> $response:ty;)*) => {$(
+        fn $method<'fake, 'call>(
+            &'fake self,
+            request: tonic::Request<$request>,
+        ) -> futures::future::BoxFuture<'call, $crate::peers::GrpcResult<$response>>
+        where
+            'fake: 'call,
+            Self: 'call,
+        {
+            let recorded = self.0.record(stringify!($method), request);
+            Box::pin(async { recorded.map(|_| tonic::Response::new(<$response>::default())) })
+        }
+    )*};
+}
+pub(crate) use record_only;

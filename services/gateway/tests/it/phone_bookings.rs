@@ -8,14 +8,14 @@ use hexcab_proto::{
 };
 use hexcab_types::Timestamp;
 use serde_json::{Value, json};
-use tonic::{Code, Request, Response};
+use tonic::{Request, Response};
 use uuid::Uuid;
 
 use crate::{
     bookings::with_key,
     fleets::{of_acme, trip_of_acme},
-    harness::{Harness, PICKUP, driver, evening, id, offered, rider, then, trip},
-    peers::{ACCOUNT, FakeServer, GrpcResult, refuse, signed_quote},
+    harness::{Harness, PICKUP, driver, evening, id, offered, operator, rider, then, trip},
+    peers::{ACCOUNT, FakeServer, GrpcResult, signed_quote},
 };
 
 /// This number has the account [`ACCOUNT`], and all others have none.
@@ -30,6 +30,12 @@ fn known_rider() -> pb::Rider {
     }
 }
 
+/// The id that a number without an account gets.
+fn derived_rider(phone: &str) -> String {
+    let digits = phone.parse().unwrap_or(1);
+    format!("riders/{}", Uuid::from_u128(digits))
+}
+
 #[tonic::async_trait]
 impl RiderService for FakeServer {
     async fn find_rider(
@@ -38,11 +44,10 @@ impl RiderService for FakeServer {
     ) -> GrpcResult<pb::FindRiderResponse> {
         let phone = self.0.record("find_rider", request)?.phone;
         let rider = (phone == KNOWN).then(known_rider);
-        let new_rider = self.0.new_riders.lock().get(&phone).cloned();
         Ok(Response::new(pb::FindRiderResponse {
             rider,
+            new_rider: derived_rider(&phone),
             phone,
-            new_rider: new_rider.unwrap_or_default(),
         }))
     }
 
@@ -53,8 +58,6 @@ impl RiderService for FakeServer {
         let request = self.0.record("add_rider", request)?;
         let rider = if request.phone == KNOWN {
             known_rider()
-        } else if request.new_rider == ACCOUNT {
-            return Err(refuse(Code::FailedPrecondition, "RIDER_ID_USED"));
         } else {
             pb::Rider {
                 name: request.new_rider,
@@ -88,10 +91,6 @@ impl RiderService for FakeServer {
         let riders = is_known.then(known_rider).into_iter().collect();
         Ok(Response::new(pb::GetRidersResponse { riders }))
     }
-}
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
 }
 
 /// A quote for this rider.
@@ -183,7 +182,7 @@ async fn an_operator_books_a_trip_for_a_caller() {
             .post_with("/v1/operator/trips", &headers, order)
             .await
     };
-    let new = rider();
+    let new = derived_rider("+14155550101");
     let booked = book(order("+14155550101", &new)).await;
     assert_eq!(booked.status, 201, "{booked:?}");
     assert_eq!(booked.body["rider"], id(&new));
@@ -209,12 +208,7 @@ async fn a_new_account_gets_only_the_id_that_identity_derives_for_its_number() {
     let harness = Harness::open().await;
     let operator = harness.user(&operator());
     let phone = "+14155550101";
-    let derived = rider();
-    harness
-        .peers
-        .new_riders
-        .lock()
-        .insert(phone.to_owned(), derived.clone());
+    let derived = derived_rider(phone);
     let book = async |token: Value| {
         let order = json!({"phone": phone, "quote_token": token, "payment_method": "cash"});
         with_key(&operator, "/v1/operator/trips", order).await
@@ -228,17 +222,6 @@ async fn a_new_account_gets_only_the_id_that_identity_derives_for_its_number() {
     let priced = operator.post("/v1/operator/quotes", ride).await;
     let booked = book(priced.body["token"].clone()).await;
     assert_eq!(booked.body["rider"], id(&derived), "{booked:?}");
-}
-
-#[tokio::test]
-async fn without_a_derived_id_no_account_is_created_for_a_rider_who_has_trips() {
-    let harness = Harness::open().await;
-    let of_desk = trip(State::Completed, 6);
-    harness.peers.put(&of_desk);
-    let order = json!({"phone": "+14155550101", "quote_token": quote(&of_desk.rider)});
-    let refused = with_key(&harness.user(&operator()), "/v1/operator/trips", order).await;
-    refused.refused(403, "NOT_YOUR_QUOTE");
-    assert!(harness.peers.calls("add_rider").is_empty());
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Tests of drivers' photos: the limits of an upload, and how an image is served and exported.
 
 use futures::future::{join_all, select_all};
-use hexcab_gateway::routes::route::Upload;
+use hexcab_gateway::Upload;
 use hexcab_proto::identity::v1::{self as pb, photo_service_server::PhotoService};
 use hexcab_testkit::TEST_TIMEOUT;
 use serde_json::json;

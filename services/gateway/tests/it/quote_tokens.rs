@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use hexcab_chassis::Tasks;
-use hexcab_proto::pricing::v1::Quote;
 use hexcab_telemetry::trace_id;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -100,32 +99,4 @@ async fn orders_need_pricing_only_until_the_key_is_known() {
     }
     let forged = with_key(&me, "/v1/trips", order(&with_other_signature(&token))).await;
     forged.refused(400, "QUOTE_FORGED");
-}
-
-#[tokio::test]
-async fn without_a_published_key_a_token_must_equal_that_of_the_stored_quote() {
-    let harness = open_with(QuoteKey::Unpublished).await;
-    let me = harness.user(&rider());
-    let quote = Uuid::new_v4();
-    let token = signed_quote(&json!({"quote": quote}));
-    let stored = Quote {
-        token: token.clone(),
-        ..Quote::default()
-    };
-    let name = format!("quotes/{quote}");
-    harness.peers.quotes.lock().insert(name, stored);
-
-    let changed = signed_quote_with(QuoteKey::Second, &json!({"quote": quote}));
-    for other in [changed, with_other_signature(&token)] {
-        let refused = with_key(&me, "/v1/trips", order(&other)).await;
-        refused.refused(503, "UNAVAILABLE");
-    }
-    let unknown = peers::refuse(tonic::Code::NotFound, "QUOTE_UNKNOWN");
-    harness.peers.fail_next("get_quote", unknown);
-    for other in [signed_quote(&json!({})), "x".to_owned()] {
-        let refused = with_key(&me, "/v1/trips", order(&other)).await;
-        refused.refused(400, "QUOTE_FORGED");
-    }
-    assert!(harness.peers.calls("create_trip").is_empty());
-    assert_eq!(with_key(&me, "/v1/trips", order(&token)).await.status, 201);
 }

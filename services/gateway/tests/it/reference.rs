@@ -5,11 +5,11 @@ use std::{collections::HashMap, fmt::Write as _, path::Path, sync::LazyLock};
 
 use boon::{Compiler, SchemaIndex, Schemas};
 use hexcab_gateway::{
+    CORS_METHODS,
     routes::{
         groups,
         reference::{document, sessions},
     },
-    server::cors::METHODS,
 };
 use http::Method;
 use serde_json::{Value, json};
@@ -284,7 +284,10 @@ fn every_operation_has_a_unique_id_and_describes_its_path() {
     let mut ids = Vec::new();
     for route in groups().into_iter().flat_map(|(_, routes)| routes) {
         let method = route.method.as_str();
-        assert!(METHODS.contains(method), "web apps may not send {method}");
+        assert!(
+            CORS_METHODS.contains(method),
+            "web apps may not send {method}"
+        );
     }
     for (path, methods) in REFERENCE.document["paths"].as_object().unwrap() {
         for operation in methods.as_object().unwrap().values() {

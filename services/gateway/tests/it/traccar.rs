@@ -12,7 +12,7 @@ use tonic::{Code, Request, Response, Status};
 
 use crate::{
     harness::{Harness, HttpResponse, driver, evening, id, offered, read, spans_with, then},
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{FakeServer, GrpcResult, record_only, refuse},
 };
 
 /// The key of a driver. The fake reads the driver from it.
@@ -33,6 +33,10 @@ fn known(driver: &str, available: bool) -> pb::PositionKey {
 
 #[tonic::async_trait]
 impl PositionKeyService for FakeServer {
+    record_only! {
+        end_position_key(pb::EndPositionKeyRequest) -> pb::EndPositionKeyResponse;
+    }
+
     async fn create_position_key(
         &self,
         request: Request<pb::CreatePositionKeyRequest>,
@@ -52,14 +56,6 @@ impl PositionKeyService for FakeServer {
         Ok(Response::new(pb::ListPositionKeysResponse {
             keys: vec![known(&request.driver, true)],
         }))
-    }
-
-    async fn end_position_key(
-        &self,
-        request: Request<pb::EndPositionKeyRequest>,
-    ) -> GrpcResult<pb::EndPositionKeyResponse> {
-        self.0.record("end_position_key", request)?;
-        Ok(Response::new(pb::EndPositionKeyResponse {}))
     }
 
     async fn set_position_keys_available(

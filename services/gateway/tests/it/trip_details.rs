@@ -18,13 +18,11 @@ use uuid::Uuid;
 
 use crate::{
     access::open,
-    harness::{Harness, PICKUP, RIDE_TRACE, driver, evening, id, offered, then, trip, usd},
+    harness::{
+        Harness, PICKUP, RIDE_TRACE, driver, evening, id, offered, operator, then, trip, usd,
+    },
     peers::{self, Peers},
 };
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
-}
 
 fn after(seconds: i64) -> Timestamp {
     evening() + chrono::TimeDelta::seconds(seconds)

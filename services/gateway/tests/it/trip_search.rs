@@ -7,10 +7,9 @@ use hexcab_proto::{
 };
 use serde_json::json;
 use tonic::{Request, Response};
-use uuid::Uuid;
 
 use crate::{
-    harness::{Harness, id, rider, trip},
+    harness::{Harness, id, operator, rider, trip},
     peers::{FakeServer, GrpcResult},
 };
 
@@ -56,10 +55,6 @@ impl TripSearchService for FakeServer {
             next_page_token: if has_next { "older" } else { "" }.to_owned(),
         }))
     }
-}
-
-fn operator() -> String {
-    format!("operators/{}", Uuid::new_v4())
 }
 
 #[tokio::test]

@@ -44,7 +44,11 @@ pub async fn run(stack: &Stack) -> anyhow::Result<Calls> {
     .await?;
     let secret = stack.hash_key.secret_of(Purpose::BrowserSession, session);
     let now_s = hexcab_chassis::Clock::system().now().timestamp();
-    let claims = user_claims(format!("roles/administrator/operators/{operator}"), now_s, 3_600);
+    let claims = user_claims(
+        format!("roles/administrator/operators/{operator}"),
+        now_s,
+        3_600,
+    );
     let token = stack.signer.sign(USER_TOKEN_TYPE, &claims)?;
     let cookie = format!("hexcab={secret}");
     let bearer = format!("Bearer {token}");

@@ -44,7 +44,10 @@ async fn the_first_operator_sets_up_an_account_and_signs_in() {
     let first = office.set_up(enrolment).await.unwrap();
     let access = first.tokens.unwrap().access_token;
     let claims = office.service.verifier.verify_user(&access).unwrap();
-    assert_eq!(claims.sub, format!("roles/administrator/{}", first.operator));
+    assert_eq!(
+        claims.sub,
+        format!("roles/administrator/{}", first.operator)
+    );
 
     assert_eq!(refusal(office.open(&link).await), link_invalid());
     let again = office.enrolment(&link);

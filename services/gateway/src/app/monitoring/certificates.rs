@@ -13,7 +13,6 @@ use hexcab_chassis::{Clock, Schedule, Tasks};
 use hexcab_telemetry::metrics::{Gauge, KeyValue};
 use reqwest::{Client, tls::TlsInfo};
 use rustls::pki_types::{CertificateDer, pem::PemObject as _};
-use tokio_util::sync::CancellationToken;
 
 static LEFT: Gauge = Gauge::new(
     "hexcab.certificate.left",
@@ -28,7 +27,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 ///
 /// # Errors
 /// Fails when the client for HTTPS cannot be created.
-pub fn start(certificates: Vec<String>, tasks: &Tasks) -> anyhow::Result<()> {
+pub(crate) fn start(certificates: Vec<String>, tasks: &Tasks) -> anyhow::Result<()> {
     // The connection carries nothing, and an expired certificate must be reported, too.
     let client = Client::builder()
         .tls_info(true)
@@ -39,16 +38,6 @@ pub fn start(certificates: Vec<String>, tasks: &Tasks) -> anyhow::Result<()> {
         report(client.clone(), certificates.clone())
     });
     Ok(())
-}
-
-/// [`start`] until `shutdown`.
-pub async fn report_ends(
-    certificates: Vec<String>,
-    shutdown: CancellationToken,
-) -> anyhow::Result<()> {
-    let mut started = Ok(());
-    Tasks::run_until(shutdown, |tasks| started = start(certificates, tasks)).await?;
-    started
 }
 
 async fn report(client: Client, certificates: Vec<String>) {

@@ -7,7 +7,6 @@ use anyhow::Context as _;
 use hexcab_chassis::{Schedule, Tasks};
 use hexcab_telemetry::metrics::Gauge;
 use nix::sys::statvfs::statvfs;
-use tokio_util::sync::CancellationToken;
 
 static FREE: Gauge = Gauge::new(
     "hexcab.disk.free",
@@ -30,14 +29,6 @@ pub fn start(folder: Option<PathBuf>, tasks: &Tasks) {
         }
         async {}
     });
-}
-
-/// [`start`] until `shutdown`.
-pub async fn report_free(
-    folder: Option<PathBuf>,
-    shutdown: CancellationToken,
-) -> anyhow::Result<()> {
-    Tasks::run_until(shutdown, |tasks| start(folder, tasks)).await
 }
 
 fn free_share(folder: &std::path::Path) -> anyhow::Result<f64> {

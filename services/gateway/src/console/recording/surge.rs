@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_of_an_earlier_release_is_read_unchanged() {
+    fn a_part_with_whole_surge_maps_is_read_unchanged() {
         let stored = json!({ "updates": [update(Some([12_000; 3])), update(None)] });
         assert_eq!(read(&stored), stored);
     }

@@ -2,7 +2,6 @@
 
 use hexcab_chassis::Secret;
 use hexcab_proto::{
-    common::v1::Money,
     convert::{self, FieldError},
     gateway::v1::{
         DriverPing, OpenSessionRequest, SuggestionAnswer, TripAction,
@@ -11,7 +10,7 @@ use hexcab_proto::{
     location::v1::DriverStatus,
     trip::v1::Extra,
 };
-use hexcab_types::{Point, TripId};
+use hexcab_types::TripId;
 
 use super::{choice, each, text};
 use crate::{
@@ -21,24 +20,15 @@ use crate::{
         command::{Command, Completion, Step},
         message::{DriverInput, PingMessage, Received, invalid},
         suggestion::SuggestionReply,
-        tapped::Remarks,
     },
     views::PointView,
 };
 
 /// `None` for a heartbeat, which is meant for the proxies on its way.
 pub(crate) fn parse(request: OpenSessionRequest) -> Option<Received> {
-    let mut remarks = Remarks::default();
     let request_id = match &request.message {
         Some(Up::Answer(answer)) => answer.request_id.clone(),
-        Some(Up::Action(action)) => {
-            remarks = Remarks {
-                recorded_ms: Some(action.record_time_ms),
-                is_unpaid: action.is_unpaid,
-                is_amount_confirmed: action.is_amount_confirmed,
-            };
-            action.request_id.clone()
-        }
+        Some(Up::Action(action)) => action.request_id.clone(),
         Some(Up::SuggestionAnswer(answer)) => answer.request_id.clone(),
         Some(Up::Renew(renew)) => renew.request_id.clone(),
         Some(Up::Ping(_) | Up::Listen(_) | Up::Acknowledge(_)) | None => {
@@ -48,7 +38,6 @@ pub(crate) fn parse(request: OpenSessionRequest) -> Option<Received> {
     };
     let mut received = Received::from(parse_input(request));
     received.set_request_id(request_id);
-    received.remarks = remarks;
     Some(received)
 }
 
@@ -62,11 +51,17 @@ fn parse_input(request: OpenSessionRequest) -> DriverInput {
             } else {
                 Step::Decline { epoch }
             };
-            command(&answer.request_id, &answer.trip, Ok(step)).map(DriverInput::Command)
+            command(&answer.request_id, &answer.trip, Ok(step), None).map(DriverInput::Command)
         }
         Some(Up::Action(action)) => {
             let step = parse_step(&action);
-            command(&action.request_id, &action.trip, step).map(DriverInput::Command)
+            command(
+                &action.request_id,
+                &action.trip,
+                step,
+                Some(action.record_time_ms),
+            )
+            .map(DriverInput::Command)
         }
         Some(Up::SuggestionAnswer(answer)) => {
             parse_answer(&answer).map(DriverInput::SuggestionReply)
@@ -86,12 +81,18 @@ fn parse_input(request: OpenSessionRequest) -> DriverInput {
     read.unwrap_or_else(DriverInput::Invalid)
 }
 
-fn command(request: &str, trip: &str, step: Result<Step, Problem>) -> Result<Command, Problem> {
+fn command(
+    request: &str,
+    trip: &str,
+    step: Result<Step, Problem>,
+    recorded_ms: Option<i64>,
+) -> Result<Command, Problem> {
     let trip: TripId = convert::name(trip, "trip")?;
     Ok(Command {
         request: parse_key(request, "request_id")?,
         trip,
         step: step?,
+        recorded_ms,
     })
 }
 
@@ -110,38 +111,30 @@ fn parse_step(action: &TripAction) -> Result<Step, Problem> {
             accuracy_m: action.accuracy_m,
         },
         Some(trip_action::Step::Start(code)) => Step::Start { code },
-        Some(trip_action::Step::Complete(at)) => completion(
-            Some(convert::point(Some(at), "complete")?),
-            action.metered.clone(),
-            action.extras.clone(),
-            action.paid_with,
-        )?,
+        Some(trip_action::Step::Complete(at)) => Step::Complete(Completion {
+            position: Some(convert::point(Some(at), "complete")?),
+            metered: action.metered.clone(),
+            extras: extras(action.extras.clone())?,
+            paid_with: choice(action.paid_with, "paid_with")?.unwrap_or_default(),
+            is_unpaid: action.is_unpaid,
+            is_amount_confirmed: action.is_amount_confirmed,
+        }),
         Some(trip_action::Step::GiveBack(_)) => Step::Release,
         Some(trip_action::Step::NoShow(_)) => Step::NoShow,
         None => return Err(FieldError::new("step", "is required").into()),
     })
 }
 
-pub(crate) fn completion(
-    position: Option<Point>,
-    metered: Option<Money>,
-    extras: Vec<Extra>,
-    paid_with: i32,
-) -> Result<Step, Problem> {
-    Ok(Step::Complete(Completion {
-        position,
-        metered,
-        // The label on a receipt is that of the city's rules.
-        extras: each(extras, "extras", |extra, field| {
-            let kind: Label = text(extra.kind, &format!("{field}.kind"))?;
-            Ok(Extra {
-                kind: kind.into(),
-                amount: extra.amount,
-                label: String::new(),
-            })
-        })?,
-        paid_with: choice(paid_with, "paid_with")?.unwrap_or_default(),
-    }))
+pub(crate) fn extras(sent: Vec<Extra>) -> Result<Vec<Extra>, Problem> {
+    each(sent, "extras", |extra, field| {
+        let kind: Label = text(extra.kind, &format!("{field}.kind"))?;
+        Ok(Extra {
+            kind: kind.into(),
+            amount: extra.amount,
+            // The label on a receipt is that of the city's rules.
+            label: String::new(),
+        })
+    })
 }
 
 pub(crate) fn parse_ping(ping: DriverPing) -> Result<PingMessage, Problem> {

@@ -4,7 +4,7 @@ use hexcab_proto::{
     convert::EnumText as _,
     gateway::v1::{
         CommandResult, DriverOffer, DriverOrder, DriverShift, DriverSuggestion, DriverTrip,
-        OpenSessionResponse, PingInterval, SessionError, SuggestionOver,
+        OpenSessionResponse, PingInterval, SessionError, SuggestionOver, Trip,
         open_session_response::Message as Down,
     },
     notification::v1::{Message, MessageKind},
@@ -18,13 +18,14 @@ use crate::views::{
     notification::MessageView,
     place::OrderView,
     suggestion::SuggestionView,
-    trip::TripView,
 };
 
 pub(crate) fn message_to_proto(message: DriverMessage) -> OpenSessionResponse {
     let message = match message {
         DriverMessage::Offer(offer) => Down::Offer(offer_to_proto(*offer)),
-        DriverMessage::Trip { trip, yours } => Down::Trip(trip_to_proto(*trip, yours)),
+        DriverMessage::Trip { trip, yours } => {
+            Down::Trip(trip_to_proto((*trip).into_proto(), yours))
+        }
         DriverMessage::Suggestion(suggestion) => Down::Suggestion(suggestion_to_proto(*suggestion)),
         DriverMessage::SuggestionOver(over) => Down::SuggestionOver(SuggestionOver {
             suggestion: format!("{}/{}", SuggestionId::COLLECTION, over.suggestion),
@@ -94,22 +95,29 @@ fn suggestion_to_proto(suggestion: SuggestionView) -> DriverSuggestion {
     }
 }
 
-fn trip_to_proto(trip: TripView, yours: bool) -> DriverTrip {
+/// Every field but `yours` repeats a part of `details`.
+fn trip_to_proto(details: Trip, yours: bool) -> DriverTrip {
     DriverTrip {
-        trip: format!("{}/{}", TripId::COLLECTION, trip.id),
-        version: trip.version,
-        state: trip.state.to_owned(),
+        trip: details.name.clone(),
+        version: details.version,
+        state: details.state().text().to_owned(),
         yours,
-        pickup: trip.pickup.into_proto(),
-        dropoff: trip.dropoff.into_proto(),
-        needs: trip.needs.clone(),
-        note: trip.note_to_driver.clone().unwrap_or_default(),
-        order: Some(order_to_proto(trip.order.clone())),
-        passenger_name: trip.passenger_name.clone().unwrap_or_default(),
-        starts_without_code: !trip.needs_code,
-        payment_method: number::<PaymentMethod>(trip.payment_method),
-        needs_metered: trip.meter.as_ref().is_some_and(|meter| !meter.is_by_way),
-        details: Some(trip.into_proto()),
+        pickup: details.pickup,
+        dropoff: details.dropoff,
+        needs: details.needs.clone(),
+        note: details.note_to_driver.clone(),
+        order: Some(DriverOrder {
+            pickup_place: details.pickup_place.clone(),
+            dropoff_place: details.dropoff_place.clone(),
+            stops: details.stops.clone(),
+            passenger_count: details.passenger_count.unwrap_or_default(),
+            luggage_count: details.luggage_count,
+        }),
+        passenger_name: details.passenger_name.clone(),
+        starts_without_code: !details.needs_code,
+        payment_method: details.payment_method,
+        needs_metered: details.meter.as_ref().is_some_and(|meter| !meter.is_by_way),
+        details: Some(details),
     }
 }
 

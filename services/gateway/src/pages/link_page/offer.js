@@ -115,9 +115,7 @@ function navigate(to) {
 /** What the rider needs, such as a child seat. */
 function needs() {
   const name = (need) => need.names[lang] || need.names.en || need.id;
-  // During an upgrade, an earlier gateway can answer, which does not send them.
-  const wanted = trip.needs || [];
-  if (wanted.length) add(main, 'p', 'needs', wanted.map(name).join(' · '));
+  if (trip.needs.length) add(main, 'p', 'needs', trip.needs.map(name).join(' · '));
 }
 
 /** Where the rider waits, in large letters, and what the driver has to know. */

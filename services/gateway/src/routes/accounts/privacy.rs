@@ -216,23 +216,15 @@ async fn erase(
             erased.map_err(|problem| cell.named_in(problem))?;
         }
     }
-    let emails = match person {
+    let confirmed_emails = match person {
         User::Rider(rider) => memberships::confirmed_emails(&cells, rider).await?,
         User::Driver(_) | User::Operator(_) => Vec::new(),
     };
     let request = EraseAccountRequest {
-        confirmed_emails: emails.clone(),
+        confirmed_emails,
         ..request
     };
     let erased = call!(privacy, erase_account(request)).await?;
-    if let User::Rider(rider) = person
-        && !erased.email_members_erased
-        && !emails.is_empty()
-    {
-        hexcab_chassis::crash::point("gateway.account.erased");
-        let members = memberships::list_all(&gateway.peers, rider, &emails).await?;
-        memberships::erase(&gateway.peers, members).await?;
-    }
     Ok(Json(Erasure {
         erased_at: instant(erased.erase_time),
     }))

@@ -32,7 +32,7 @@ use crate::{
     views::{billing::OrderFormView, quote::QuoteView},
     workflows::{
         on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, find_payer},
-        quote_request::{QuoteRequest, create_quote},
+        quote_request::{PriceBasis, QuoteRequest, create_quote},
     },
 };
 
@@ -202,6 +202,14 @@ pub async fn quote(
     }
     let desk = Desk::find(&gateway, key).await?;
     let id = desk.request_id(id);
-    let quote = create_quote(&gateway, desk.rider, id, body, None, Some(&desk.payer));
+    let quote = create_quote(
+        &gateway,
+        desk.rider,
+        id,
+        body,
+        None,
+        Some(&desk.payer),
+        PriceBasis::Tariff,
+    );
     quote.await.map(Created)
 }

@@ -33,7 +33,7 @@ use crate::{
         auth::Login,
         fleet_access::{self, FleetRule},
         own_orders,
-        quote_token::{QuoteToken, VerifiedQuote},
+        quote_token::VerifiedQuote,
     },
     gateway::Gateway,
     rest::{
@@ -55,7 +55,7 @@ use crate::{
         phone_rider::{
             PhoneRider, caller_phone, for_operator, require_payment, rider_of, rider_to_quote,
         },
-        quote_request::{PriceBasis, QuoteRequest, create_quote_at},
+        quote_request::{PriceBasis, QuoteRequest, create_quote},
         trip_payment::{self, DEBTS_OPEN, pickup_price},
     },
 };
@@ -164,7 +164,7 @@ pub async fn quote(
         .map_or(PriceBasis::Tariff, |price| PriceBasis::Agreed(price.into()));
     let id = key.or_generate();
     let phone = caller_phone(&gateway, &body.phone, Some(body.city.as_str()))?;
-    let rider = rider_to_quote(&gateway, phone, id).await?;
+    let rider = rider_to_quote(&gateway, phone).await?;
     let ride = QuoteRequest {
         city: body.city,
         product: body.product,
@@ -178,7 +178,7 @@ pub async fn quote(
         billing: None,
     };
     let payer = payer_of_quotes(&gateway.peers, OrderedBy::office(&login), body.billing).await?;
-    let quote = create_quote_at(
+    let quote = create_quote(
         &gateway,
         rider,
         id,
@@ -212,7 +212,7 @@ pub struct PhoneOrder {
     pub(crate) name: FreeText,
     /// The `token` of the quote from `POST /v1/operator/quotes` for this phone number.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
-    pub(crate) quote_token: QuoteToken,
+    pub(crate) quote_token: String,
     /// The pickup time of a pre-booking. Without it, the trip has the pickup time of the quote, or
     /// it begins as soon as possible.
     #[serde(default)]
@@ -262,7 +262,7 @@ pub struct PhoneOrder {
 }
 
 impl HasQuote for PhoneOrder {
-    fn quote(&self) -> &QuoteToken {
+    fn quote(&self) -> &str {
         &self.quote_token
     }
 }

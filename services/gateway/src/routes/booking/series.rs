@@ -37,7 +37,7 @@ use crate::{
     workflows::{
         on_account::{DESTINATION_REQUIRED, IN_OTHER_CITY, OrderedBy, payer_of_quotes},
         phone_rider::{caller_phone, rider_to_quote},
-        quote_request::{QuoteRequest, create_quote},
+        quote_request::{PriceBasis, QuoteRequest, create_quote},
         series::{
             AT_ONCE,
             plan::{PlannedRide, SeriesPlan},
@@ -270,7 +270,7 @@ pub async fn quote_for_caller(
 ) -> Result<Created<PricedSeries>, Problem> {
     let id = key.or_generate();
     let phone = caller_phone(&gateway, &body.phone, Some(body.series.city.as_str()))?;
-    let rider = rider_to_quote(&gateway, phone, id).await?;
+    let rider = rider_to_quote(&gateway, phone).await?;
     priced(&gateway, rider, OrderedBy::office(&login), id, body.series)
         .await
         .map(Created)
@@ -333,7 +333,16 @@ async fn priced(
                 Ok::<_, Problem>(PricedRide {
                     pickup_at: ride.pickup_at,
                     is_back: ride.is_back,
-                    quote: create_quote(gateway, rider, id, request, None, payer).await?,
+                    quote: create_quote(
+                        gateway,
+                        rider,
+                        id,
+                        request,
+                        None,
+                        payer,
+                        PriceBasis::Tariff,
+                    )
+                    .await?,
                 })
             }
         })

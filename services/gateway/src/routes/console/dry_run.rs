@@ -1,9 +1,6 @@
 //! The WebSocket that tries changed rules on a recorded day.
 
-use axum::{
-    extract::{State, WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection},
-    response::IntoResponse as _,
-};
+use axum::extract::{State, WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection};
 use chrono::NaiveDate;
 use futures::{
     StreamExt as _,
@@ -24,9 +21,9 @@ use crate::{
         input::{LoggedIn, Operator, Query},
         output::Upgraded,
         route::{Route, get},
-        websocket::sized,
+        websocket::{serve, sized},
     },
-    sessions::{registry::Session, ws},
+    sessions::registry::Session,
     views::console::dry_run::DryRunMessage,
 };
 
@@ -81,40 +78,27 @@ pub async fn dry_run(
     let connected = gateway.dry_runs.sessions.connect(operator, login.until);
     let close_signal = connected.guard.close_signal();
     let session = connected.guard.session().clone();
-    let upgraded = upgrade.on_upgrade(async move |socket| {
-        let shared = &gateway;
-        let running = ws::run(
-            socket,
-            connected.messages,
-            close_signal.clone(),
-            &gateway.config.session,
-            async move |mut frames| {
-                let _guard = connected.guard;
-                let simulated = async {
-                    let result = simulate(shared, &query, &session).await;
-                    let last =
-                        result.unwrap_or_else(|problem| DryRunMessage::Error(problem.into()));
-                    session.send(last);
-                };
-                // The browser closes the connection after the last message, or to cancel.
-                let left = async { while frames.next().await.is_some() {} };
-                futures::pin_mut!(simulated, left);
-                if let Either::Left(((), left)) = select(simulated, left).await {
-                    left.await;
-                }
-            },
-        );
-        ws::run_until_signed_out(
-            &gateway.withdrawals,
-            &gateway.browsers,
-            &gateway.peers,
-            &login,
-            close_signal,
-            running,
-        )
-        .await;
-    });
-    Ok(Upgraded(upgraded.into_response()))
+    Ok(serve(
+        upgrade,
+        gateway.clone(),
+        login,
+        connected.messages,
+        close_signal,
+        |mut frames| async move {
+            let _guard = connected.guard;
+            let simulated = async {
+                let result = simulate(&gateway, &query, &session).await;
+                let last = result.unwrap_or_else(|problem| DryRunMessage::Error(problem.into()));
+                session.send(last);
+            };
+            // The browser closes the connection after the last message, or to cancel.
+            let left = async { while frames.next().await.is_some() {} };
+            futures::pin_mut!(simulated, left);
+            if let Either::Left(((), left)) = select(simulated, left).await {
+                left.await;
+            }
+        },
+    ))
 }
 
 async fn simulate(

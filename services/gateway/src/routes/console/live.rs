@@ -4,7 +4,6 @@
 use axum::{
     Json,
     extract::{State, WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection},
-    response::IntoResponse as _,
 };
 use futures::StreamExt as _;
 use schemars::JsonSchema;
@@ -26,9 +25,9 @@ use crate::{
         input::{LoggedIn, OfFleet, Operator, Query},
         output::Upgraded,
         route::{Route, get},
-        websocket::sized,
+        websocket::{serve, sized},
     },
-    sessions::{driver::message::invalid, ws},
+    sessions::driver::message::invalid,
     views::console::live::LiveMessage,
 };
 
@@ -93,31 +92,18 @@ pub async fn live(
             .watch_city(query.city.as_str(), session.clone())?,
     }
     let close_signal = connected.guard.close_signal();
-    let upgraded = upgrade.on_upgrade(async move |socket| {
-        let config = &gateway.config.session;
-        let running = ws::run(
-            socket,
-            connected.messages,
-            close_signal.clone(),
-            config,
-            async move |mut frames| {
-                let _guard = connected.guard;
-                while frames.next().await.is_some() {
-                    let error =
-                        invalid("this WebSocket accepts no messages; send commands over REST");
-                    session.send(LiveMessage::Error(error.into()).into());
-                }
-            },
-        );
-        ws::run_until_signed_out(
-            &gateway.withdrawals,
-            &gateway.browsers,
-            &gateway.peers,
-            &login,
-            close_signal,
-            running,
-        )
-        .await;
-    });
-    Ok(Upgraded(upgraded.into_response()))
+    Ok(serve(
+        upgrade,
+        gateway,
+        login,
+        connected.messages,
+        close_signal,
+        |mut frames| async move {
+            let _guard = connected.guard;
+            while frames.next().await.is_some() {
+                let error = invalid("this WebSocket accepts no messages; send commands over REST");
+                session.send(LiveMessage::Error(error.into()).into());
+            }
+        },
+    ))
 }

@@ -128,7 +128,7 @@ pub async fn list(
 ) -> Result<Json<Page<OperatorTripView>>, Problem> {
     let booked_by = (query.own_orders || caller.has_only_own_orders()).then(|| operator.name());
     let request = ListTripsRequest {
-        booked_by: booked_by.clone().unwrap_or_default(),
+        booked_by: booked_by.unwrap_or_default(),
         city: query.city.into(),
         rider: query.rider.map(RiderId::name).unwrap_or_default(),
         driver: query.driver.map(DriverId::name).unwrap_or_default(),
@@ -142,8 +142,6 @@ pub async fn list(
     let mut trips: Vec<OperatorTripView> = page
         .trips
         .iter()
-        // The trip service of 0.1.5 does not know this filter.
-        .filter(|trip| booked_by.as_ref().is_none_or(|own| trip.booked_by == *own))
         .map(|trip| OperatorTripView::for_caller(trip, &caller))
         .collect();
     add_rider_names(&gateway.peers, &caller, &mut trips).await;

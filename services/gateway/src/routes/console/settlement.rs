@@ -32,7 +32,7 @@ use crate::{
         resource_id,
         trip::OperatorTripView,
     },
-    workflows::settlement::{self, PAYMENT_METHOD_FIXED},
+    workflows::settlement,
 };
 
 pub fn routes() -> Vec<Route> {
@@ -46,11 +46,10 @@ pub fn routes() -> Vec<Route> {
             .calls(&[
                 "TripService/GetTrip", "TripService/ListTrips",
                 "DriverService/GetDriver",
-                "PaymentMethodService/CheckTripPayment",
                 "TripService/SettleTrip",
                 "PaymentService/CorrectTrip",
             ])
-            .fails(&[AMOUNT_IMPLAUSIBLE, PAYMENT_METHOD_FIXED, (StatusCode::NOT_FOUND, "DRIVER_NOT_FOUND")]),
+            .fails(&[AMOUNT_IMPLAUSIBLE, (StatusCode::NOT_FOUND, "DRIVER_NOT_FOUND")]),
     ]
 }
 

@@ -151,7 +151,15 @@ async fn file(
     let books = &gateway.peers.books;
     // HTTP/1.0 has no chunks, so a stream that breaks off would look complete.
     if version <= http::Version::HTTP_10 {
-        return books.call(request, Download::whole).await;
+        return books
+            .call(request, |books, request| {
+                Box::pin(Download::whole(books, request))
+            })
+            .await;
     }
-    books.call(request, Download::begin).await
+    books
+        .call(request, |books, request| {
+            Box::pin(Download::begin(books, request))
+        })
+        .await
 }

@@ -131,6 +131,6 @@ impl IntoResponse for EvidenceFile {
 
 impl Describe for EvidenceFile {
     fn describe(operation: &mut Operation<'_>) {
-        operation.result_file("text/html", "The page, as an attachment.");
+        operation.result_file(&["text/html"], "The page, as an attachment.");
     }
 }

@@ -291,9 +291,11 @@ pub async fn balance(
         without_settled: query.without_settled,
     };
     let payment = &gateway.peers.payment;
-    let response = payment.call(request, |client, request| async move {
-        let mut client = client.max_decoding_message_size(TRIAL_BALANCE_MAX_BYTES);
-        client.get_trial_balance(request).await
+    let response = payment.call(request, |client, request| {
+        Box::pin(async move {
+            let mut client = client.max_decoding_message_size(TRIAL_BALANCE_MAX_BYTES);
+            client.get_trial_balance(request).await
+        })
     });
     let response = response.await?;
     let accounts = response.accounts.into_iter().map(Into::into).collect();

@@ -289,7 +289,7 @@ impl IntoResponse for PayoutFile {
 impl Describe for PayoutFile {
     fn describe(operation: &mut Operation<'_>) {
         operation.result_file(
-            "text/csv",
+            &["text/csv"],
             "The file. The format `pain.001` is `application/xml`.",
         );
     }

@@ -76,7 +76,7 @@ pub struct Page;
 
 impl Describe for Page {
     fn describe(operation: &mut Operation<'_>) {
-        operation.result_file("text/html", "A page with all routes.");
+        operation.result_file(&["text/html"], "A page with all routes.");
     }
 }
 

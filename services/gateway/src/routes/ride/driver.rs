@@ -7,7 +7,6 @@ use std::sync::Arc;
 use axum::{
     Json,
     extract::{State, WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection},
-    response::IntoResponse as _,
 };
 use futures::StreamExt as _;
 use hexcab_proto::trip::v1::{ListTripsRequest, Trip as TripProto};
@@ -17,7 +16,6 @@ use serde::{Deserialize, Serialize};
 
 pub use self::positions::{PingsResponse, pings};
 pub(crate) use self::positions::{RejectedPing, report_pings};
-use crate::sessions::driver::tapped::Remarks;
 use crate::{
     api::{
         operation::{Describe, Operation},
@@ -31,7 +29,7 @@ use crate::{
         input::{Body, Driver, IdempotencyKey, LoggedIn, Query, Trip},
         output::Upgraded,
         route::{Route, get, post},
-        websocket::sized,
+        websocket::{serve, sized},
     },
     sessions::driver::swap,
     sessions::{
@@ -41,7 +39,7 @@ use crate::{
             message::{DriverInput, Received, TapTime, invalid, round_to_u32},
             tapped,
         },
-        ws::{self, Frame},
+        ws::Frame,
     },
     views::{
         PointView,
@@ -168,7 +166,7 @@ pub struct StepRequest {
     driver: Driver,
     trip: Trip,
     key: IdempotencyKey,
-    remarks: Remarks,
+    recorded_ms: Option<i64>,
 }
 
 /// How the passenger has paid in the car. With UNPAID, the charge becomes the rider's debt.
@@ -206,7 +204,7 @@ impl axum::extract::FromRequestParts<Arc<Gateway>> for StepRequest {
             driver,
             trip,
             key,
-            remarks: Remarks::default(),
+            recorded_ms: None,
         })
     }
 }
@@ -220,14 +218,11 @@ impl Describe for StepRequest {
 
 impl StepRequest {
     pub(crate) fn tapped(self, at: Option<impl Into<i64>>) -> Self {
-        self.with(Remarks {
-            recorded_ms: at.map(Into::into),
-            ..Remarks::default()
-        })
-    }
-
-    pub(crate) fn with(self, remarks: Remarks) -> Self {
-        Self { remarks, ..self }
+        let recorded_ms = at.map(Into::into);
+        Self {
+            recorded_ms,
+            ..self
+        }
     }
 
     pub(crate) async fn execute(self, gateway: &Gateway, step: Step) -> StepResponse {
@@ -235,14 +230,9 @@ impl StepRequest {
             request: self.key.or_generate(),
             trip: self.trip.0,
             step,
+            recorded_ms: self.recorded_ms,
         };
-        let trip = tapped::execute(
-            &gateway.driver_context,
-            self.driver.0,
-            command,
-            self.remarks,
-        )
-        .await?;
+        let trip = tapped::execute(&gateway.driver_context, self.driver.0, command).await?;
         Ok(Json(gateway.push.rider_names.view_for_driver(&trip).await))
     }
 }
@@ -308,13 +298,10 @@ pub async fn complete(
         paid_with: body
             .paid_with
             .map_or(PaymentMethod::Unspecified, Paid::method),
-    };
-    let remarks = Remarks {
-        recorded_ms: body.recorded_at_ms.map(Into::into),
         is_unpaid: body.paid_with == Some(Paid::Unpaid),
         is_amount_confirmed: body.is_amount_confirmed,
     };
-    by.with(remarks)
+    by.tapped(body.recorded_at_ms)
         .execute(&gateway, Step::Complete(completion))
         .await
 }
@@ -412,22 +399,14 @@ pub async fn ws(
     )
     .await?;
     let close_signal = session.close_signal();
-    let upgraded = upgrade.on_upgrade(async move |socket| {
-        let config = &gateway.config.session;
-        let running = ws::run(socket, messages, close_signal.clone(), config, |frames| {
-            session.handle_received(frames.map(parse_frame))
-        });
-        ws::run_until_signed_out(
-            &gateway.withdrawals,
-            &gateway.browsers,
-            &gateway.peers,
-            &login,
-            close_signal,
-            running,
-        )
-        .await;
-    });
-    Ok(Upgraded(upgraded.into_response()))
+    Ok(serve(
+        upgrade,
+        gateway,
+        login,
+        messages,
+        close_signal,
+        |frames| session.handle_messages(frames.map(parse_frame)),
+    ))
 }
 
 fn parse_frame(frame: Frame) -> Received {

@@ -127,9 +127,9 @@ async fn create(
         request_id: key.or_generate().to_string(),
         trip: trip.name(),
     };
-    let links = &gateway.peers.links;
-    let call = |mut l: crate::peers::Links, r| async move { l.create_follow_link(r).await };
-    let link = links.call(request, call).await?.link;
+    let link = call!(gateway.peers.links, create_follow_link(request))
+        .await?
+        .link;
     let key = link.ok_or_else(Problem::internal)?.key;
     Ok(Created(LinkView {
         path: format!("/f/{key}"),

@@ -5,7 +5,6 @@ use std::num::NonZeroU32;
 use axum::{
     Json,
     extract::{State, WebSocketUpgrade, ws::rejection::WebSocketUpgradeRejection},
-    response::IntoResponse as _,
 };
 use hexcab_proto::{
     convert::to_timestamp,
@@ -32,7 +31,6 @@ use crate::{
         access::{Access, Objects},
         auth::User,
         fleet_access::FleetRule,
-        quote_token::QuoteToken,
     },
     gateway::Gateway,
     peers::required_trip,
@@ -46,18 +44,17 @@ use crate::{
         output::{Created, Upgraded},
         paging::{Page, states},
         route::{Route, get, post},
-        websocket::sized,
+        websocket::{serve, sized},
     },
     sessions::tracks::pickup::{Occasion, check},
     sessions::{
         arrival::NextStop, rider::RiderSession, trip_cache::current_driver, trip_state::is_driven,
-        ws,
     },
     views::{quote::QuoteView, trip::TripView},
     workflows::{
         on_account::{self, AccountOrder, OrderedBy, payer_of_quotes},
         order::{OrderDetails, create_trip},
-        quote_request::{QuoteRequest, create_quote},
+        quote_request::{PriceBasis, QuoteRequest, create_quote},
         trip_payment::{self, pickup_price},
     },
 };
@@ -128,6 +125,7 @@ pub async fn quote(
         body,
         None,
         payer.as_ref(),
+        PriceBasis::Tariff,
     )
     .await?;
     Ok(Created(quote))
@@ -138,7 +136,7 @@ pub async fn quote(
 pub struct TripRequest {
     /// The `token` of the quote.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
-    pub(crate) quote_token: QuoteToken,
+    pub(crate) quote_token: String,
     /// The pickup time of a pre-booking. Without it, the trip has the pickup time of the quote, or
     /// it begins as soon as possible.
     #[serde(default)]
@@ -177,7 +175,7 @@ pub struct TripRequest {
 }
 
 impl HasQuote for TripRequest {
-    fn quote(&self) -> &QuoteToken {
+    fn quote(&self) -> &str {
         &self.quote_token
     }
 }
@@ -365,20 +363,13 @@ pub async fn ws(
     let (session, messages) =
         RiderSession::open(gateway.rider_context.clone(), rider, login.until).await?;
     let close_signal = session.close_signal();
-    let upgraded = upgrade.on_upgrade(async move |socket| {
-        let config = &gateway.config.session;
-        let running = ws::run(socket, messages, close_signal.clone(), config, |frames| {
-            session.handle_messages(frames)
-        });
-        ws::run_until_signed_out(
-            &gateway.withdrawals,
-            &gateway.browsers,
-            &gateway.peers,
-            &login,
-            close_signal,
-            running,
-        )
-        .await;
-    });
-    Ok(Upgraded(upgraded.into_response()))
+    let handle = |frames| session.handle_messages(frames);
+    Ok(serve(
+        upgrade,
+        gateway,
+        login,
+        messages,
+        close_signal,
+        handle,
+    ))
 }

@@ -13,7 +13,7 @@ use hexcab_proto::{
 use hexcab_types::{DriverId, Point, RequestId, Timestamp, TripId};
 use http::StatusCode;
 
-use super::{DriverContext, driven, plausible, swap, tapped::Remarks};
+use super::{DriverContext, driven, plausible, swap};
 use crate::{
     api::problem::Problem,
     call,
@@ -32,6 +32,8 @@ pub struct Command {
     pub request: RequestId,
     pub trip: TripId,
     pub step: Step,
+    /// The time of the tap by the phone's clock. Without one, the step counts from now.
+    pub recorded_ms: Option<i64>,
 }
 
 impl Command {
@@ -78,6 +80,10 @@ pub struct Completion {
     pub extras: Vec<Extra>,
     /// How the passenger has paid in the car; unspecified if the driver does not say.
     pub paid_with: PaymentMethod,
+    /// The passenger has left without paying.
+    pub is_unpaid: bool,
+    /// `None` from an app that cannot ask for a confirmation.
+    pub is_amount_confirmed: Option<bool>,
 }
 
 impl Step {
@@ -107,20 +113,11 @@ impl Step {
 /// # Errors
 /// The error of the trip service, such as OFFER_EXPIRED; TRIP_NOT_FOUND for a trip that was never
 /// offered to this driver.
-pub async fn execute(
-    context: &DriverContext,
-    driver: DriverId,
-    command: Command,
-) -> Result<Trip, Problem> {
-    execute_at(context, driver, command, None, Remarks::default()).await
-}
-
-pub(super) async fn execute_at(
+pub(crate) async fn execute(
     context: &DriverContext,
     driver: DriverId,
     command: Command,
     tapped_at: Option<Timestamp>,
-    remarks: Remarks,
 ) -> Result<Trip, Problem> {
     if matches!(command.step, Step::Accept { .. }) {
         context.profiles.check_may_accept(driver)?;
@@ -130,7 +127,7 @@ pub(super) async fn execute_at(
         return swap::answer(context, driver, command, offered).await;
     }
     let trip = command.trip;
-    let response = send(context, driver, command, tapped_at, remarks).await;
+    let response = send(context, driver, command, tapped_at).await;
     // These errors would tell a stranger that the trip exists, and what state it has.
     if let Err(problem) = &response
         && matches!(problem.status, StatusCode::FORBIDDEN | StatusCode::CONFLICT)
@@ -167,7 +164,6 @@ async fn send(
     driver: DriverId,
     command: Command,
     tapped_at: Option<Timestamp>,
-    remarks: Remarks,
 ) -> Result<Trip, Problem> {
     let tap_time = tapped_at.map(convert::to_timestamp);
     let at = tapped_at.unwrap_or_else(|| context.clock.now());
@@ -231,10 +227,10 @@ async fn send(
                 paid_with: completion.paid_with.into(),
                 evidence: None,
                 tap_time,
-                is_unpaid: remarks.is_unpaid,
+                is_unpaid: completion.is_unpaid,
             };
             let trip = context.peers.get_trip(command.trip).await?;
-            let is_doubtful = check_amount(&trip, &request, remarks)?;
+            let is_doubtful = check_amount(&trip, &request, completion.is_amount_confirmed)?;
             let completed =
                 complete(context, command.trip, &trip, command.request, request, at).await?;
             if is_doubtful {
@@ -274,7 +270,7 @@ async fn send(
 fn check_amount(
     trip: &Trip,
     request: &CompleteTripRequest,
-    remarks: Remarks,
+    is_amount_confirmed: Option<bool>,
 ) -> Result<bool, Problem> {
     let has_taximeter = trip.meter.as_ref().is_some_and(|meter| !meter.is_by_way);
     let is_riding = trip.state() == State::InProgress && trip.driver == request.driver;
@@ -284,7 +280,7 @@ fn check_amount(
             .metered
             .as_ref()
             .is_some_and(|amount| plausible::is_implausible(trip, amount));
-    match remarks.is_amount_confirmed {
+    match is_amount_confirmed {
         Some(false) if is_implausible => Err(plausible::needs_confirmation()),
         Some(_) => Ok(false),
         None => Ok(is_implausible),

@@ -12,7 +12,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use uuid::Uuid;
 
-use super::tapped::Remarks;
 use super::{
     command::{Command, Completion, Step},
     suggestion::SuggestionReply,
@@ -51,8 +50,6 @@ pub enum DriverInput {
 pub(crate) struct Received {
     pub(crate) input: DriverInput,
     pub(crate) request_id: String,
-    /// When the driver tapped a step, by the phone's clock.
-    pub(crate) remarks: Remarks,
 }
 
 impl Received {
@@ -60,26 +57,12 @@ impl Received {
         #[derive(Deserialize)]
         struct Written {
             request_id: String,
-            recorded_at_ms: Option<TapTime>,
-            #[serde(default)]
-            is_unpaid: bool,
-            is_amount_confirmed: Option<bool>,
         }
         let mut received = Self::from(parse(text));
         if !matches!(received.input, DriverInput::Ping(_))
-            && let Ok(Written {
-                request_id,
-                recorded_at_ms,
-                is_unpaid,
-                is_amount_confirmed,
-            }) = serde_json::from_str(text)
+            && let Ok(Written { request_id }) = serde_json::from_str(text)
         {
             received.set_request_id(request_id);
-            received.remarks = Remarks {
-                recorded_ms: recorded_at_ms.map(Into::into),
-                is_unpaid,
-                is_amount_confirmed,
-            };
         }
         received
     }
@@ -103,11 +86,7 @@ impl From<DriverInput> for Received {
             | DriverInput::Acknowledge(_)
             | DriverInput::Invalid(_) => String::new(),
         };
-        Self {
-            input,
-            request_id,
-            remarks: Remarks::default(),
-        }
+        Self { input, request_id }
     }
 }
 
@@ -416,11 +395,12 @@ pub enum MessageJson {
 }
 
 pub fn parse(text: &str) -> DriverInput {
-    let command = |request, trip, step| {
+    let command = |request, trip, step, tapped: Option<TapTime>| {
         DriverInput::Command(Command {
             request,
             trip,
             step,
+            recorded_ms: tapped.map(Into::into),
         })
     };
     let answer = |request, suggestion, follow| {
@@ -437,20 +417,24 @@ pub fn parse(text: &str) -> DriverInput {
             request_id,
             trip,
             epoch,
-        }) => command(request_id, trip, Step::Accept { epoch }),
+        }) => command(request_id, trip, Step::Accept { epoch }, None),
         Ok(MessageJson::Decline {
             request_id,
             trip,
             epoch,
-        }) => command(request_id, trip, Step::Decline { epoch }),
+        }) => command(request_id, trip, Step::Decline { epoch }, None),
         Ok(MessageJson::Start {
             request_id,
             trip,
             code,
-            ..
-        }) => command(request_id, trip, Step::Start { code }),
-        Ok(MessageJson::Release { request_id, trip }) => command(request_id, trip, Step::Release),
-        Ok(MessageJson::NoShow { request_id, trip }) => command(request_id, trip, Step::NoShow),
+            recorded_at_ms,
+        }) => command(request_id, trip, Step::Start { code }, recorded_at_ms),
+        Ok(MessageJson::Release { request_id, trip }) => {
+            command(request_id, trip, Step::Release, None)
+        }
+        Ok(MessageJson::NoShow { request_id, trip }) => {
+            command(request_id, trip, Step::NoShow, None)
+        }
         Ok(MessageJson::Follow {
             request_id,
             suggestion,
@@ -471,7 +455,7 @@ pub fn parse(text: &str) -> DriverInput {
             lat,
             lon,
             accuracy_m,
-            ..
+            recorded_at_ms,
         }) => match at(lat, lon) {
             Ok(position) => command(
                 request_id,
@@ -480,6 +464,7 @@ pub fn parse(text: &str) -> DriverInput {
                     position,
                     accuracy_m: round_to_u32(accuracy_m),
                 },
+                recorded_at_ms,
             ),
             Err(problem) => DriverInput::Invalid(problem),
         },
@@ -492,7 +477,9 @@ pub fn parse(text: &str) -> DriverInput {
             toll,
             costs,
             paid_with,
-            ..
+            is_unpaid,
+            is_amount_confirmed,
+            recorded_at_ms,
         }) => match at(lat, lon) {
             Ok(position) => command(
                 request_id,
@@ -502,7 +489,10 @@ pub fn parse(text: &str) -> DriverInput {
                     metered: metered.map(Into::into),
                     extras: extras(toll, costs),
                     paid_with: PaidWith::method(paid_with),
+                    is_unpaid,
+                    is_amount_confirmed,
                 }),
+                recorded_at_ms,
             ),
             Err(problem) => DriverInput::Invalid(problem),
         },

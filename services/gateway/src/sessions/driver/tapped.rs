@@ -25,25 +25,13 @@ use crate::{
 /// The trip is already past such a step, so nothing is lost.
 const OVERTAKEN: [&str; 2] = ["ALREADY_ARRIVED", "TRIP_STARTED"];
 
-/// What a driver says about a step, besides the step itself.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Remarks {
-    /// The time of the tap by the phone's clock. Without one, the step counts from now.
-    pub(crate) recorded_ms: Option<i64>,
-    /// The passenger has left without paying.
-    pub(crate) is_unpaid: bool,
-    /// `None` from an app that cannot ask for a confirmation.
-    pub(crate) is_amount_confirmed: Option<bool>,
-}
-
 pub(crate) async fn execute(
     context: &DriverContext,
     driver: DriverId,
     command: Command,
-    remarks: Remarks,
 ) -> Result<Trip, Problem> {
-    let Some(recorded_ms) = remarks.recorded_ms.filter(|ms| *ms > 0) else {
-        return command::execute_at(context, driver, command, None, remarks).await;
+    let Some(recorded_ms) = command.recorded_ms.filter(|ms| *ms > 0) else {
+        return command::execute(context, driver, command, None).await;
     };
     let peers = &*context.peers;
     let before = peers.get_trip(command.trip).await?;
@@ -60,8 +48,7 @@ pub(crate) async fn execute(
     let is_completion = matches!(command.step, Step::Complete(_));
     // The driver may have collected the fare of a change that they never saw.
     let unseen_since = instant(before.accept_time).filter(|_| is_completion);
-    let result =
-        command::execute_at(context, driver, command, tap.map(|tap| tap.at), remarks).await;
+    let result = command::execute(context, driver, command, tap.map(|tap| tap.at)).await;
     let Some(tap) = tap.filter(|tap| tap.is_delayed) else {
         return result;
     };

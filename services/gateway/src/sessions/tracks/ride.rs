@@ -9,8 +9,7 @@ use hexcab_chassis::deadline;
 use hexcab_proto::{
     convert,
     pricing::v1::GetRouteRequest,
-    track::fixes,
-    trip::v1::{GetSavedTrackRequest, TrackEvidence, TrackFinding, Trip},
+    trip::v1::{TrackEvidence, TrackFinding, Trip},
 };
 use hexcab_track::{Fix, Gap, Track, TrackPoint, can_drive};
 use hexcab_types::{DriverId, Point, Timestamp};
@@ -101,29 +100,11 @@ pub async fn measure(
 
 /// The positions of a ride in progress.
 pub(super) async fn positions(peers: &Peers, trip: &Trip, since: Timestamp) -> ListedPositions {
-    if !is_metered_by_track(trip) {
-        return list_positions(peers, &trip.driver, since).await;
+    if is_metered_by_track(trip) {
+        metered_positions(peers, &trip.driver, since).await
+    } else {
+        list_positions(peers, &trip.driver, since).await
     }
-    let (mut live, saved) = tokio::join!(
-        metered_positions(peers, &trip.driver, since),
-        saved_positions(peers, trip)
-    );
-    live.fixes.extend(saved);
-    live
-}
-
-/// What gateways of 0.1.5 have saved of a ride that began before the upgrade.
-async fn saved_positions(peers: &Peers, trip: &Trip) -> Vec<Fix> {
-    let request = GetSavedTrackRequest {
-        trip: trip.name.clone(),
-    };
-    let saved = deadline::scope(
-        peers.patience(PATIENCE),
-        call!(peers.tracks, get_saved_track(request)),
-    );
-    saved
-        .await
-        .map_or_else(|_| Vec::new(), |saved| fixes(saved.positions))
 }
 
 pub(super) async fn last_position(peers: &Peers, trip: &Trip) -> Option<Point> {

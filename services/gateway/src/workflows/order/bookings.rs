@@ -39,7 +39,6 @@ impl CheckedChange {
 pub async fn apply(peers: &Peers, checked: Vec<CheckedChange>) -> Vec<Result<Trip, Problem>> {
     let results = match checked.as_slice() {
         [] => Vec::new(),
-        // This also works during an upgrade from 0.1.4.
         [only] => vec![send_one(peers, only.change.clone()).await],
         several => send_together(peers, several)
             .await

@@ -6,7 +6,6 @@
 //! if another change came in between. Credit that a crash leaves reserved expires by itself.
 
 use hexcab_proto::{
-    payment::v1::CheckTripPaymentRequest,
     pricing::v1::GetQuoteRequest,
     trip::v1::{
         CallTripRequest, ChangeDestinationRequest, EditTripsRequest, ListTripEventsRequest,
@@ -249,8 +248,12 @@ async fn check_rules(
         return Ok(Reservation::default());
     }
     check_agreed_price(&gateway.peers, trip, by, change.quote()).await?;
-    if let Change::Edit(edit) = change {
-        edit.sent.releases_hold = check_payment(gateway, trip, &edit.sent).await?;
+    if let Change::Edit(edit) = change
+        && edit.sent.payment_method() == PaymentMethod::Card
+    {
+        trip_payment::check_card(gateway, &trip.rider, &edit.sent.card)
+            .await
+            .map_err(for_operator)?;
     }
     let mut reservation = Reservation::default();
     let checked = async {
@@ -330,28 +333,6 @@ async fn has_agreed_price(peers: &Peers, trip: &Trip) -> Result<bool, Problem> {
         Err(problem) if problem.status == StatusCode::NOT_FOUND => Ok(false),
         Err(problem) => Err(problem),
     }
-}
-
-/// Checks the card that an edit names. Returns whether payment can release the trip's hold.
-async fn check_payment(gateway: &Gateway, trip: &Trip, edit: &TripEdit) -> Result<bool, Problem> {
-    if edit.payment_method() == PaymentMethod::Card {
-        trip_payment::check_card(gateway, &trip.rider, &edit.card)
-            .await
-            .map_err(for_operator)?;
-    }
-    Ok(edit.payment_method() != PaymentMethod::Unspecified
-        && releases_holds(&gateway.peers, trip).await)
-}
-
-/// A payment service that does not answer may be one of 0.1.5, which would capture the hold anyway.
-pub async fn releases_holds(peers: &Peers, trip: &Trip) -> bool {
-    let request = CheckTripPaymentRequest {
-        rider: trip.rider.clone(),
-        ..CheckTripPaymentRequest::default()
-    };
-    call!(peers.cards, check_trip_payment(request))
-        .await
-        .is_ok_and(|checked| checked.releases_holds)
 }
 
 /// Whether the quote orders the same ride, except for its time, its stops and its destination.

@@ -23,7 +23,7 @@ use crate::{
     },
     workflows::{
         on_account::{AccountOrder, find_payer},
-        quote_request::{self, PriceBasis, QuoteRequest, create_quote_at},
+        quote_request::{self, PriceBasis, QuoteRequest, create_quote},
     },
 };
 
@@ -79,7 +79,7 @@ pub async fn quote_change(
             .unwrap_or(before.pickup_at),
         ..before
     };
-    create_quote_at(
+    create_quote(
         gateway,
         rider,
         request_id,

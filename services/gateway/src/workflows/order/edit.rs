@@ -77,6 +77,6 @@ fn trip_edit(gateway: &Gateway, trip: &Trip, body: EditBody) -> Result<TripEdit,
         payment_method: method.into(),
         card: body.card.map(CardId::name).unwrap_or_default(),
         billing: None,
-        releases_hold: false,
+        releases_hold: method != PaymentMethod::Unspecified,
     })
 }

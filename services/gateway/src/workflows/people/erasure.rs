@@ -18,13 +18,12 @@ use hexcab_proto::{
 };
 use hexcab_types::{DriverId, RiderId};
 use http::StatusCode;
-use tonic::{Code, Response};
 
 use crate::{
     api::problem::Problem,
     call,
     callers::auth::User,
-    peers::{DRIVER_STATES, Peers, RIDER_STATES, TrackErasure},
+    peers::{DRIVER_STATES, Peers, RIDER_STATES},
 };
 
 /// How many payments of a rider are read at once.
@@ -53,14 +52,8 @@ pub(crate) async fn erase_tracks(peers: &Peers, driver: DriverId) -> Result<(), 
     let request = EraseTracksRequest {
         driver: driver.name(),
     };
-    let erase = |mut client: TrackErasure, request| async move {
-        match client.erase_tracks(request).await {
-            // Release 0.1.5 has tracks only in memory.
-            Err(status) if status.code() == Code::Unimplemented => Ok(Response::new(())),
-            erased => erased.map(|response| response.map(drop)),
-        }
-    };
-    peers.track_erasure.call(request, erase).await
+    call!(peers.track_erasure, erase_tracks(request)).await?;
+    Ok(())
 }
 
 fn obstacle(reason: &str, detail: &str) -> Problem {

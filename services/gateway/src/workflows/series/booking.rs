@@ -22,10 +22,7 @@ use crate::{
         problem::Problem,
         text::{EnumName, FreeText, optional_enum_value},
     },
-    callers::{
-        quote_token::{QuoteToken, VerifiedQuote},
-        request_ids,
-    },
+    callers::{quote_token::VerifiedQuote, request_ids},
     gateway::Gateway,
     workflows::{
         on_account::{self, AccountOrder, OrderedBy},
@@ -40,7 +37,7 @@ use crate::{
 struct RideToBook {
     /// The `token` of the ride's quote.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
-    quote_token: QuoteToken,
+    quote_token: String,
     /// The pickup time of the ride.
     pickup_at: Timestamp,
     /// Whether this is the return trip, as the prices of the series say. Without it, a ride is the

@@ -3,13 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use hexcab_gateway::{
-    callers::{
-        access::{Role, Scope},
-        fleet_access::FleetRule,
-    },
-    routes::route::Route,
-};
+use hexcab_gateway::{FleetRule, Role, Route, Scope};
 use hexcab_proto::{
     identity::v1::{Driver, DriverState},
     trip::v1::{State, Trip},

@@ -16,10 +16,7 @@ use std::{
 };
 
 use hexcab_chassis::status;
-use hexcab_gateway::{
-    callers::access::{Objects, Role},
-    routes::route::Route,
-};
+use hexcab_gateway::{Objects, Role, Route};
 use hexcab_proto::trip::v1::{State, Trip};
 use hexcab_telemetry::trace_id;
 use http::{Request, Response};

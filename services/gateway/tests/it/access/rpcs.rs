@@ -1,7 +1,7 @@
 //! Every public RPC has the access rule and the rate limit of its REST route.
 
 use hexcab_chassis::status::reason;
-use hexcab_gateway::callers::access::Role;
+use hexcab_gateway::Role;
 use hexcab_proto::REST_ROUTES;
 use hexcab_testkit::eventually;
 use tonic::{client::Grpc, transport::Endpoint};

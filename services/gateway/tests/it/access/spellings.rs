@@ -1,7 +1,7 @@
 //! How clients write the id of an object in a path. Each spelling means the same object: for the
 //! access check, for the audit log and for the handler.
 
-use hexcab_gateway::callers::access::{Access, Role};
+use hexcab_gateway::{Access, Role};
 use hexcab_telemetry::trace_id;
 use hexcab_testkit::eventually;
 use http::Method;

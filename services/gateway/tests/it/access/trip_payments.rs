@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::{
     harness::usd,
-    peers::{FakeServer, GrpcResult, refuse},
+    peers::{FakeServer, GrpcResult, record_only, refuse},
 };
 
 /// How many payments are listed at once.
@@ -15,6 +15,11 @@ const PAGE: usize = 2;
 /// Only what the routes for riders, the export of a driver and the erasure of accounts need.
 #[tonic::async_trait]
 impl PaymentService for FakeServer {
+    record_only! {
+        get_driver_statement(payment::GetDriverStatementRequest) -> payment::GetDriverStatementResponse;
+        refund_trip(payment::RefundTripRequest) -> payment::RefundTripResponse;
+    }
+
     async fn get_intent(
         &self,
         request: Request<payment::GetIntentRequest>,
@@ -69,28 +74,12 @@ impl PaymentService for FakeServer {
         }))
     }
 
-    async fn get_driver_statement(
-        &self,
-        request: Request<payment::GetDriverStatementRequest>,
-    ) -> GrpcResult<payment::GetDriverStatementResponse> {
-        self.0.record("get_driver_statement", request)?;
-        Ok(Response::new(payment::GetDriverStatementResponse::default()))
-    }
-
     async fn get_payout_account(
         &self,
         request: Request<payment::GetPayoutAccountRequest>,
     ) -> GrpcResult<payment::GetPayoutAccountResponse> {
         self.0.record("get_payout_account", request)?;
         Err(refuse(Code::NotFound, "PAYOUT_ACCOUNT_NOT_FOUND"))
-    }
-
-    async fn refund_trip(
-        &self,
-        request: Request<payment::RefundTripRequest>,
-    ) -> GrpcResult<payment::RefundTripResponse> {
-        self.0.record("refund_trip", request)?;
-        Ok(Response::new(payment::RefundTripResponse::default()))
     }
 
     async fn tip_trip(

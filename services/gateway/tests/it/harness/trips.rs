@@ -77,6 +77,10 @@ pub fn usd(amount_minor: i64) -> Money {
     }
 }
 
+pub fn operator() -> String {
+    format!("operators/{}", Uuid::new_v4())
+}
+
 pub fn rider() -> String {
     format!("riders/{}", Uuid::new_v4())
 }

@@ -5,14 +5,13 @@ use hexcab_proto::{
     trip::v1::{Passenger, PaymentMethod, Place, State, Trip},
 };
 use serde_json::json;
-use tonic::Code;
 
 use super::operator;
 use crate::{
     access::open,
     fleets::{ACME, of_acme},
     harness::{driver, id, offered, read, rider, then},
-    peers::{CUSTOMER, MEMBER_EMAIL, refuse},
+    peers::{CUSTOMER, MEMBER_EMAIL},
 };
 
 #[tokio::test]
@@ -137,14 +136,9 @@ async fn the_membership_of_an_address_is_exported_and_ends_with_the_account() {
     assert_eq!(part["data"][0]["contact"], MEMBER_EMAIL);
 
     harness.peers.debtless.lock().insert(name);
-    harness
-        .peers
-        .fail_next("erase_account", refuse(Code::Unauthenticated, "CODE_WRONG"));
-    for (status, removed) in [(401, 0), (200, 1)] {
-        let answer = me
-            .post("/v1/account/erase", json!({"code": "123456"}))
-            .await;
-        assert_eq!(answer.status, status, "{answer:?}");
-        assert_eq!(harness.peers.calls("remove_member").len(), removed);
-    }
+    let code = json!({"code": "123456"});
+    let erased = me.post("/v1/account/erase", code).await;
+    assert_eq!(erased.status, 200, "{erased:?}");
+    let call = harness.peers.calls("erase_account").remove(0);
+    assert!(call.body.contains(MEMBER_EMAIL), "{call:?}");
 }

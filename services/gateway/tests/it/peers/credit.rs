@@ -3,16 +3,13 @@
 use hexcab_proto::payment::v1::{self as pb, credit_service_server::CreditService};
 use tonic::{Request, Response};
 
-use super::{FakeServer, GrpcResult};
+use super::{FakeServer, GrpcResult, record_only};
 
 #[tonic::async_trait]
 impl CreditService for FakeServer {
-    async fn reserve_credit(
-        &self,
-        request: Request<pb::ReserveCreditRequest>,
-    ) -> GrpcResult<pb::ReserveCreditResponse> {
-        self.0.record("reserve_credit", request)?;
-        Ok(Response::new(pb::ReserveCreditResponse {}))
+    record_only! {
+        reserve_credit(pb::ReserveCreditRequest) -> pb::ReserveCreditResponse;
+        release_credit(pb::ReleaseCreditRequest) -> pb::ReleaseCreditResponse;
     }
 
     async fn get_customer_balance(
@@ -32,13 +29,5 @@ impl CreditService for FakeServer {
             ordered: amount(3),
             total: amount(123),
         }))
-    }
-
-    async fn release_credit(
-        &self,
-        request: Request<pb::ReleaseCreditRequest>,
-    ) -> GrpcResult<pb::ReleaseCreditResponse> {
-        self.0.record("release_credit", request)?;
-        Ok(Response::new(pb::ReleaseCreditResponse {}))
     }
 }

@@ -9,7 +9,7 @@ use hexcab_proto::{
 };
 use tonic::{Code, Request, Response, Status};
 
-use super::{ACCOUNT, FakeServer, GrpcResult, refuse};
+use super::{ACCOUNT, FakeServer, GrpcResult, record_only, refuse};
 
 pub const CUSTOMER: &str = "customers/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e01";
 pub const DESK: &str = "desks/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e02";
@@ -201,20 +201,14 @@ impl CustomerService for FakeServer {
 
 #[tonic::async_trait]
 impl OrdererService for FakeServer {
-    async fn save_members(
-        &self,
-        request: Request<pb::SaveMembersRequest>,
-    ) -> GrpcResult<pb::SaveMembersResponse> {
-        self.0.record("save_members", request)?;
-        Ok(Response::new(pb::SaveMembersResponse::default()))
-    }
-
-    async fn list_members(
-        &self,
-        request: Request<pb::ListMembersRequest>,
-    ) -> GrpcResult<pb::ListMembersResponse> {
-        self.0.record("list_members", request)?;
-        Ok(Response::new(pb::ListMembersResponse::default()))
+    record_only! {
+        save_members(pb::SaveMembersRequest) -> pb::SaveMembersResponse;
+        list_members(pb::ListMembersRequest) -> pb::ListMembersResponse;
+        list_desks(pb::ListDesksRequest) -> pb::ListDesksResponse;
+        remove_desk(pb::RemoveDeskRequest) -> pb::RemoveDeskResponse;
+        list_vouchers(pb::ListVouchersRequest) -> pb::ListVouchersResponse;
+        end_voucher(pb::EndVoucherRequest) -> pb::EndVoucherResponse;
+        remove_member(pb::RemoveMemberRequest) -> pb::RemoveMemberResponse;
     }
 
     async fn create_desk(
@@ -231,22 +225,6 @@ impl OrdererService for FakeServer {
         }))
     }
 
-    async fn list_desks(
-        &self,
-        request: Request<pb::ListDesksRequest>,
-    ) -> GrpcResult<pb::ListDesksResponse> {
-        self.0.record("list_desks", request)?;
-        Ok(Response::new(pb::ListDesksResponse::default()))
-    }
-
-    async fn remove_desk(
-        &self,
-        request: Request<pb::RemoveDeskRequest>,
-    ) -> GrpcResult<pb::RemoveDeskResponse> {
-        self.0.record("remove_desk", request)?;
-        Ok(Response::new(pb::RemoveDeskResponse::default()))
-    }
-
     async fn create_voucher(
         &self,
         request: Request<pb::CreateVoucherRequest>,
@@ -258,29 +236,5 @@ impl OrdererService for FakeServer {
                 ..voucher
             }),
         }))
-    }
-
-    async fn list_vouchers(
-        &self,
-        request: Request<pb::ListVouchersRequest>,
-    ) -> GrpcResult<pb::ListVouchersResponse> {
-        self.0.record("list_vouchers", request)?;
-        Ok(Response::new(pb::ListVouchersResponse::default()))
-    }
-
-    async fn end_voucher(
-        &self,
-        request: Request<pb::EndVoucherRequest>,
-    ) -> GrpcResult<pb::EndVoucherResponse> {
-        self.0.record("end_voucher", request)?;
-        Ok(Response::new(pb::EndVoucherResponse::default()))
-    }
-
-    async fn remove_member(
-        &self,
-        request: Request<pb::RemoveMemberRequest>,
-    ) -> GrpcResult<pb::RemoveMemberResponse> {
-        self.0.record("remove_member", request)?;
-        Ok(Response::new(pb::RemoveMemberResponse {}))
     }
 }

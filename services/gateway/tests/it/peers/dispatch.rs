@@ -1,12 +1,18 @@
 //! The fake of dispatch, with the suggestions that a test sets.
 
 use hexcab_proto::dispatch::v1::{self as dispatch, dispatch_service_server::DispatchService};
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Request, Response};
 
-use super::{FakeServer, GrpcResult, refuse};
+use super::{FakeServer, GrpcResult, record_only, refuse};
 
 #[tonic::async_trait]
 impl DispatchService for FakeServer {
+    record_only! {
+        list_missed_rides(dispatch::ListMissedRidesRequest) -> dispatch::ListMissedRidesResponse;
+        list_queues(dispatch::ListQueuesRequest) -> dispatch::ListQueuesResponse;
+        answer_suggestion(dispatch::AnswerSuggestionRequest) -> dispatch::AnswerSuggestionResponse;
+    }
+
     async fn answer_swap(
         &self,
         request: Request<dispatch::AnswerSwapRequest>,
@@ -15,22 +21,6 @@ impl DispatchService for FakeServer {
         Ok(Response::new(dispatch::AnswerSwapResponse {
             is_pending: true,
         }))
-    }
-
-    async fn list_missed_rides(
-        &self,
-        request: Request<dispatch::ListMissedRidesRequest>,
-    ) -> GrpcResult<dispatch::ListMissedRidesResponse> {
-        self.0.record("list_missed_rides", request)?;
-        Ok(Response::new(dispatch::ListMissedRidesResponse::default()))
-    }
-
-    async fn list_queues(
-        &self,
-        request: Request<dispatch::ListQueuesRequest>,
-    ) -> GrpcResult<dispatch::ListQueuesResponse> {
-        self.0.record("list_queues", request)?;
-        Ok(Response::new(dispatch::ListQueuesResponse::default()))
     }
 
     async fn explain_suggestion(
@@ -52,27 +42,5 @@ impl DispatchService for FakeServer {
             suggestion: Some(suggestion),
             ..dispatch::ExplainSuggestionResponse::default()
         }))
-    }
-
-    async fn answer_suggestion(
-        &self,
-        request: Request<dispatch::AnswerSuggestionRequest>,
-    ) -> GrpcResult<dispatch::AnswerSuggestionResponse> {
-        self.0.record("answer_suggestion", request)?;
-        Ok(Response::new(dispatch::AnswerSuggestionResponse {}))
-    }
-
-    async fn explain_offer(
-        &self,
-        _: Request<dispatch::ExplainOfferRequest>,
-    ) -> GrpcResult<dispatch::ExplainOfferResponse> {
-        Err(Status::unimplemented("no test calls this method"))
-    }
-
-    async fn get_city_status(
-        &self,
-        _: Request<dispatch::GetCityStatusRequest>,
-    ) -> GrpcResult<dispatch::GetCityStatusResponse> {
-        Err(Status::unimplemented("no test calls this method"))
     }
 }

@@ -6,7 +6,7 @@ use hexcab_proto::{
 };
 use tonic::{Request, Response};
 
-use super::{FakeServer, GrpcResult};
+use super::{FakeServer, GrpcResult, record_only};
 
 /// The account and the session of everyone who signs in.
 pub const ACCOUNT: &str = "riders/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
@@ -26,6 +26,10 @@ fn tokens(of: &str) -> Option<identity::Tokens> {
 
 #[tonic::async_trait]
 impl IdentityService for FakeServer {
+    record_only! {
+        end_sessions(identity::EndSessionsRequest) -> identity::EndSessionsResponse;
+    }
+
     async fn send_code(
         &self,
         request: Request<identity::SendCodeRequest>,
@@ -72,13 +76,5 @@ impl IdentityService for FakeServer {
         Ok(Response::new(identity::ListSessionsResponse {
             sessions: vec![session],
         }))
-    }
-
-    async fn end_sessions(
-        &self,
-        request: Request<identity::EndSessionsRequest>,
-    ) -> GrpcResult<identity::EndSessionsResponse> {
-        self.0.record("end_sessions", request)?;
-        Ok(Response::new(identity::EndSessionsResponse {}))
     }
 }

@@ -1,10 +1,19 @@
 //! The fake of the location service. It records pings, and has the positions that a test sets.
 
 use futures::{StreamExt as _, stream::BoxStream};
-use hexcab_proto::location::v1::{self as location, location_service_server::LocationService};
+use hexcab_proto::location::v1::{
+    self as location, location_service_server::LocationService,
+    track_erasure_service_server::TrackErasureService,
+};
 use tonic::{Code, Request, Response, Status};
 
-use super::{FakeServer, GrpcResult, refuse};
+use super::{FakeServer, GrpcResult, record_only, refuse};
+
+impl TrackErasureService for FakeServer {
+    record_only! {
+        erase_tracks(location::EraseTracksRequest) -> location::EraseTracksResponse;
+    }
+}
 
 #[tonic::async_trait]
 impl LocationService for FakeServer {
@@ -59,13 +68,6 @@ impl LocationService for FakeServer {
         }))
     }
 
-    async fn find_nearby_batch(
-        &self,
-        _: Request<location::FindNearbyBatchRequest>,
-    ) -> GrpcResult<location::FindNearbyBatchResponse> {
-        Err(Status::unimplemented("no test calls this method"))
-    }
-
     async fn get_driver_position(
         &self,
         request: Request<location::GetDriverPositionRequest>,
@@ -92,13 +94,6 @@ impl LocationService for FakeServer {
         Ok(Response::new(location::GetDriverPositionsResponse {
             positions: positions.collect(),
         }))
-    }
-
-    async fn count_cells(
-        &self,
-        _: Request<location::CountCellsRequest>,
-    ) -> GrpcResult<location::CountCellsResponse> {
-        Err(Status::unimplemented("no test calls this method"))
     }
 
     async fn watch_area(

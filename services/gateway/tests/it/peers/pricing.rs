@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
-use super::{FakeServer, GrpcResult};
+use super::{FakeServer, GrpcResult, record_only};
 use crate::harness::{PICKUP, evening, id};
 
 /// What the fake answers when it is asked for its key.
@@ -20,8 +20,6 @@ pub enum QuoteKey {
     #[default]
     First,
     Second,
-    /// The release of pricing has no such method.
-    Unpublished,
     Unavailable,
 }
 
@@ -71,6 +69,10 @@ fn sign(quote: &pricing::Quote, replaces: &str) -> String {
 
 #[tonic::async_trait]
 impl PricingService for FakeServer {
+    record_only! {
+        list_quotes(pricing::ListQuotesRequest) -> pricing::ListQuotesResponse;
+    }
+
     async fn get_surge_report(
         &self,
         request: Request<pricing::GetSurgeReportRequest>,
@@ -199,14 +201,6 @@ impl PricingService for FakeServer {
         }))
     }
 
-    async fn list_quotes(
-        &self,
-        request: Request<pricing::ListQuotesRequest>,
-    ) -> GrpcResult<pricing::ListQuotesResponse> {
-        self.0.record("list_quotes", request)?;
-        Ok(Response::new(pricing::ListQuotesResponse::default()))
-    }
-
     // The gateway asks in the background, so this call is not recorded.
     async fn get_quote_key(
         &self,
@@ -217,7 +211,6 @@ impl PricingService for FakeServer {
             QuoteKey::First | QuoteKey::Second => Ok(Response::new(pricing::GetQuoteKeyResponse {
                 public_key: key.pair().public_key.to_vec(),
             })),
-            QuoteKey::Unpublished => Err(Status::unimplemented("")),
             QuoteKey::Unavailable => Err(Status::unavailable("away")),
         }
     }

@@ -19,7 +19,7 @@ fn a_token_names_the_requested_user() {
     for (role, name) in [
         (Role::Rider, "riders"),
         (Role::Driver, "drivers"),
-        (Role::Operator, "operators"),
+        (Role::Operator, "roles/administrator/operators"),
     ] {
         let signed = issuer.issue(SignIn { role, id: Some(id) }).unwrap();
         let claims = verifier.verify_user(&signed.token).unwrap();
@@ -181,7 +181,10 @@ async fn the_endpoint_issues_tokens_and_receives_codes() {
         .strip_prefix("http://gateway.test/console/#token=")
         .unwrap();
     let operator = verifier.verify_user(token).unwrap();
-    assert!(operator.sub.starts_with("operators/"), "{operator:?}");
+    assert!(
+        operator.sub.starts_with("roles/administrator/"),
+        "{operator:?}"
+    );
 
     let url = format!("http://127.0.0.1:{port}{}", code_inbox::PATH);
     for code in ["111111", "222222"] {

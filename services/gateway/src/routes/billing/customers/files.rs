@@ -85,7 +85,7 @@ impl IntoResponse for CustomerFile {
 
 impl Describe for CustomerFile {
     fn describe(operation: &mut Operation<'_>) {
-        operation.result_file("text/csv", "The file, with a line of names first.");
+        operation.result_file(&["text/csv"], "The file, with a line of names first.");
     }
 }
 

@@ -21,7 +21,6 @@ use crate::{
         text::{FreeText, Line},
     },
     call,
-    callers::quote_token::QuoteToken,
     gateway::Gateway,
     peers::{RIDER_STATES, required_trip},
     rest::{
@@ -51,7 +50,7 @@ const ENDED_SHOWN_FOR: TimeDelta = TimeDelta::hours(24);
 pub struct DeskOrder {
     /// The `token` of the desk's quote. The trip has its pickup time.
     #[schemars(with = "String", example = &"eyJ0eXAiOiJxdW90ZStqd3QiLCJhbGciOiJFZERTQSJ9.…")]
-    quote_token: QuoteToken,
+    quote_token: String,
     /// Who rides. With a phone number they get SMS, once a driver has accepted the trip.
     passenger: PassengerBody,
     /// The code of a cost centre. It is needed if there are several to choose from.

@@ -113,7 +113,7 @@ impl IntoResponse for InvoiceFile {
 impl Describe for InvoiceFile {
     fn describe(operation: &mut Operation<'_>) {
         let types = ["application/pdf", "text/csv", "application/xml"];
-        operation.result_file_in(&types, "The file.");
+        operation.result_file(&types, "The file.");
     }
 }
 
@@ -122,9 +122,11 @@ async fn read_file(
     request: GetInvoiceFileRequest,
 ) -> Result<GetInvoiceFileResponse, Problem> {
     let invoices = &gateway.peers.invoices;
-    let file = invoices.call(request, |client, request| async move {
-        let mut client = client.max_decoding_message_size(FILE_MAX_BYTES);
-        client.get_invoice_file(request).await
+    let file = invoices.call(request, |client, request| {
+        Box::pin(async move {
+            let mut client = client.max_decoding_message_size(FILE_MAX_BYTES);
+            client.get_invoice_file(request).await
+        })
     });
     file.await
 }

@@ -246,6 +246,6 @@ impl IntoResponse for Statement {
 
 impl Describe for Statement {
     fn describe(operation: &mut Operation<'_>) {
-        operation.result_file("text/csv", "The file, with a line of names first.");
+        operation.result_file(&["text/csv"], "The file, with a line of names first.");
     }
 }

@@ -11,7 +11,7 @@ use hexcab_proto::payment::v1::{
     ExportBooksRequest, StreamBooksRequest, books_service_client::BooksServiceClient,
 };
 use http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
-use tonic::{Code, Status};
+use tonic::Status;
 
 use crate::api::operation::{Describe, Operation};
 
@@ -26,13 +26,7 @@ impl Download {
         mut books: BooksServiceClient<Channel>,
         request: StreamBooksRequest,
     ) -> Result<tonic::Response<Self>, Status> {
-        let mut parts = match books.stream_books(request.clone()).await {
-            // Payment of 0.1.4, during an upgrade.
-            Err(status) if status.code() == Code::Unimplemented => {
-                return Self::whole(books, request).await;
-            }
-            response => response?.into_inner(),
-        };
+        let mut parts = books.stream_books(request).await?.into_inner();
         let first = parts.message().await?.unwrap_or_default();
         let content = stream::iter([Ok(first.content)]).chain(parts.map_ok(|part| part.content));
         Ok(tonic::Response::new(Self {
@@ -74,6 +68,6 @@ impl IntoResponse for Download {
 
 impl Describe for Download {
     fn describe(operation: &mut Operation<'_>) {
-        operation.result_file("text/csv", "The file.");
+        operation.result_file(&["text/csv"], "The file.");
     }
 }

@@ -348,6 +348,7 @@ pub async fn step(
             metered: body.metered.map(Into::into),
             extras: extras(body.toll, body.costs),
             paid_with: PaidWith::method(body.paid_with),
+            ..Completion::default()
         }),
         LinkStep::Release => Step::Release,
         LinkStep::NoShow => Step::NoShow,
@@ -359,8 +360,9 @@ pub async fn step(
         request: scoped_request_id(User::Driver(driver), request),
         trip,
         step,
+        recorded_ms: None,
     };
-    let trip = command::execute(&gateway.driver_context, driver, command).await?;
+    let trip = command::execute(&gateway.driver_context, driver, command, None).await?;
     Ok(Json(offered(&gateway, &trip).await))
 }
 

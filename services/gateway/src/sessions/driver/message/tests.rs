@@ -87,6 +87,22 @@ fn a_completion_has_its_costs_and_how_it_was_paid() {
 }
 
 #[test]
+fn a_completion_has_the_time_of_its_tap_and_what_the_driver_says_about_the_amount() {
+    let text = format!(
+        r#"{{{IDS},"type":"complete","lat":1,"lon":1,"recorded_at_ms":7,"is_unpaid":true,"is_amount_confirmed":false}}"#
+    );
+    let DriverInput::Command(command) = parse(&text) else {
+        panic!("{text}")
+    };
+    assert_eq!(command.recorded_ms, Some(7));
+    let Step::Complete(completion) = command.step else {
+        panic!("another step")
+    };
+    assert!(completion.is_unpaid);
+    assert_eq!(completion.is_amount_confirmed, Some(false));
+}
+
+#[test]
 fn replies_to_suggestions_are_read() {
     for (word, follow) in [("follow", true), ("dismiss", false)] {
         let text = format!(

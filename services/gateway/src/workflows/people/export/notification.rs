@@ -73,45 +73,39 @@ pub(super) fn messages(peers: Arc<Peers>, person: User) -> Pages {
 }
 
 pub(super) fn lines(peers: Arc<Peers>, person: User) -> Pages {
-    paged(move |page_token| {
-        let peers = peers.clone();
-        async move {
-            let request = ListWrittenLinesRequest {
-                writer: person.to_string(),
-                page_size: PAGE,
-                page_token,
-            };
-            let conversations = &peers.notification()?.conversations;
-            let page = call!(conversations, list_written_lines(request)).await?;
-            let entries = page.lines.into_iter().map(|line| {
-                let trip = optional_resource_id(&line.trip);
-                let mut entry = json!(ConversationLineView::from(line));
-                entry["trip"] = json!(trip);
-                entry
-            });
-            Ok((entries.collect(), page.next_page_token))
-        }
+    paged(peers, move |peers, page_token| async move {
+        let request = ListWrittenLinesRequest {
+            writer: person.to_string(),
+            page_size: PAGE,
+            page_token,
+        };
+        let conversations = &peers.notification()?.conversations;
+        let page = call!(conversations, list_written_lines(request)).await?;
+        let entries = page.lines.into_iter().map(|line| {
+            let trip = optional_resource_id(&line.trip);
+            let mut entry = json!(ConversationLineView::from(line));
+            entry["trip"] = json!(trip);
+            entry
+        });
+        Ok((entries.collect(), page.next_page_token))
     })
 }
 
 pub(super) fn alerts(peers: Arc<Peers>, person: User) -> Pages {
-    paged(move |page_token| {
-        let peers = peers.clone();
-        async move {
-            let request = ListAlertsRequest {
-                user: person.to_string(),
-                page_token,
-                page_size: PAGE,
-                ..ListAlertsRequest::default()
-            };
-            let alerts = &peers.notification()?.alerts;
-            let page = call!(alerts, list_alerts(request)).await?;
-            let entries = page
-                .alerts
-                .into_iter()
-                .filter_map(|alert| alert_for(person, &alert));
-            Ok((entries.collect(), page.next_page_token))
-        }
+    paged(peers, move |peers, page_token| async move {
+        let request = ListAlertsRequest {
+            user: person.to_string(),
+            page_token,
+            page_size: PAGE,
+            ..ListAlertsRequest::default()
+        };
+        let alerts = &peers.notification()?.alerts;
+        let page = call!(alerts, list_alerts(request)).await?;
+        let entries = page
+            .alerts
+            .into_iter()
+            .filter_map(|alert| alert_for(person, &alert));
+        Ok((entries.collect(), page.next_page_token))
     })
 }
 

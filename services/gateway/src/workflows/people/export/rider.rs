@@ -90,75 +90,63 @@ impl From<Intent> for PaymentOfTrip {
 }
 
 pub(super) fn payments(peers: Arc<Peers>, rider: RiderId) -> Pages {
-    paged(move |page_token| {
-        let peers = peers.clone();
-        async move {
-            let request = ListIntentsRequest {
-                states: Vec::new(),
-                page_size: PAGE,
-                page_token,
-                rider: rider.name(),
-            };
-            let payment = &peers.payment;
-            let page = call!(payment, list_intents(request)).await?;
-            Ok((
-                values::<_, PaymentOfTrip>(page.intents),
-                page.next_page_token,
-            ))
-        }
+    paged(peers, move |peers, page_token| async move {
+        let request = ListIntentsRequest {
+            states: Vec::new(),
+            page_size: PAGE,
+            page_token,
+            rider: rider.name(),
+        };
+        let payment = &peers.payment;
+        let page = call!(payment, list_intents(request)).await?;
+        Ok((
+            values::<_, PaymentOfTrip>(page.intents),
+            page.next_page_token,
+        ))
     })
 }
 
 pub(super) fn receipts(peers: Arc<Peers>, rider: RiderId) -> Pages {
-    paged(move |page_token| {
-        let peers = peers.clone();
-        async move {
-            let request = ListReceiptsRequest {
-                rider: rider.name(),
-                page_size: PAGE,
-                page_token,
-            };
-            let receipts = &peers.receipts;
-            let page = call!(receipts, list_receipts(request)).await?;
-            Ok((
-                values::<_, ReceiptView>(page.receipts),
-                page.next_page_token,
-            ))
-        }
+    paged(peers, move |peers, page_token| async move {
+        let request = ListReceiptsRequest {
+            rider: rider.name(),
+            page_size: PAGE,
+            page_token,
+        };
+        let receipts = &peers.receipts;
+        let page = call!(receipts, list_receipts(request)).await?;
+        Ok((
+            values::<_, ReceiptView>(page.receipts),
+            page.next_page_token,
+        ))
     })
 }
 
 pub(super) fn debt_payments(peers: Arc<Peers>, rider: RiderId) -> Pages {
-    paged(move |page_token| {
-        let peers = peers.clone();
-        async move {
-            let request = ListDebtPaymentsRequest {
-                rider: rider.name(),
-                page_size: PAGE,
-                page_token,
-            };
-            let debts = &peers.debts;
-            let page = call!(debts, list_debt_payments(request)).await?;
-            Ok((
-                values::<_, DebtPaymentView>(page.payments),
-                page.next_page_token,
-            ))
-        }
+    paged(peers, move |peers, page_token| async move {
+        let request = ListDebtPaymentsRequest {
+            rider: rider.name(),
+            page_size: PAGE,
+            page_token,
+        };
+        let debts = &peers.debts;
+        let page = call!(debts, list_debt_payments(request)).await?;
+        Ok((
+            values::<_, DebtPaymentView>(page.payments),
+            page.next_page_token,
+        ))
     })
 }
 
 pub(super) fn quotes(peers: Arc<Peers>, rider: RiderId) -> Pages {
-    paged(move |page_token| {
-        let peers = peers.clone();
-        async move {
-            let request = ListQuotesRequest {
-                rider: rider.name(),
-                page_size: PAGE,
-                page_token,
-            };
-            let pricing = &peers.pricing;
-            let page = call!(pricing, list_quotes(request)).await?;
-            Ok((values::<_, QuoteView>(page.quotes), page.next_page_token))
-        }
+    paged(peers, move |peers, page_token| async move {
+        let request = ListQuotesRequest {
+            rider: rider.name(),
+            page_size: PAGE,
+            page_token,
+        };
+        let pricing = &peers.pricing;
+        let page = call!(pricing, list_quotes(request)).await?;
+        Ok((values::<_, QuoteView>(page.quotes), page.next_page_token))
     })
 }
