@@ -110,6 +110,15 @@ impl Driver {
         self.app.received.borrow().clone()
     }
 
+    /// Waits for a message that has all these fields. Returns the latest one.
+    pub async fn wait_for_message(&self, fields: Value) -> Value {
+        eventually(&format!("the driver receives {fields}"), || async {
+            let messages = self.app.received.borrow();
+            messages.iter().rfind(|it| contains(it, &fields)).cloned()
+        })
+        .await
+    }
+
     /// Waits for an offer of this trip. Returns the latest one.
     pub async fn wait_for_offer(&self, trip: &str) -> Value {
         let mut received = self.app.received.subscribe();
@@ -182,12 +191,9 @@ impl Driver {
         let message = AppMessage::command(&request_id, answer, None);
         self.app.unsent.lock().push(message);
         self.app.has_unsent.notify_one();
-        let result = eventually("the answer to the suggestion is confirmed", || async {
-            let mut messages = self.received_messages();
-            messages.retain(|message| message["request_id"] == request_id.as_str());
-            messages.pop()
-        })
-        .await;
+        let result = self
+            .wait_for_message(json!({"request_id": request_id}))
+            .await;
         assert_eq!(result["ok"], true, "{result}");
     }
 
@@ -229,6 +235,13 @@ pub async fn wait_until_no_drivers_near(city: &City, position: LatLon) {
     if City::may_share_positions() {
         tokio::time::sleep(SHARING_DELAY).await;
     }
+}
+
+fn contains(value: &Value, part: &Value) -> bool {
+    part.as_object().map_or_else(
+        || value == part,
+        |fields| fields.iter().all(|(name, it)| contains(&value[name], it)),
+    )
 }
 
 fn find_offer<'a>(messages: &'a [Value], trip: &str, after: i64) -> Option<&'a Value> {

@@ -46,16 +46,8 @@ pub async fn during_an_offer_are_free(city: Arc<City>) {
     tokio::time::timeout(TEST_TIMEOUT, notified)
         .await
         .expect("the rider's app receives the cancellation");
-    eventually("the driver's app receives the cancellation", || async {
-        let messages = driver.received_messages();
-        let is_notified = messages.iter().any(|message| {
-            message["type"] == "trip"
-                && message["yours"] == false
-                && message["trip"]["id"] == trip.as_str()
-        });
-        is_notified.then_some(())
-    })
-    .await;
+    let taken_away = json!({"type": "trip", "trip": {"id": trip}, "yours": false});
+    driver.wait_for_message(taken_away).await;
     wait_for_payment(&city, &trip, IntentState::Voided).await;
     driver.go_offline(&city).await;
 }

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use hexcab_e2e::{City, Driver, Rider, binary, embedded_settings, eventually, new_key};
+use hexcab_e2e::{City, Driver, Rider, binary, embedded_settings, eventually};
 use hexcab_proto::payment::v1::IntentState;
 use reqwest::{Client, Url, redirect::Policy};
 use serde_json::{Value, json};
 
 use crate::{
     DROPOFF, OfferedTrip, PICKUP,
-    customers::Office,
+    customers::{Office, id},
     sign_in::{Phone, rider},
     start_code, wait_for_payment,
 };
@@ -63,30 +63,15 @@ pub async fn of_riders_pay_for_their_rides(city: Arc<City>) {
     let driver = Driver::new(&city, PICKUP).await;
     let quote = rider.quote_token(PICKUP, DROPOFF).await;
     let body = json!({"quote_token": quote, "card": card["id"]});
-    let api = &city.api;
-    let key = new_key();
-    let trip = api
-        .post_with_key(&rider.token, "/v1/trips", &key, &body)
-        .await
-        .ok()["id"]
-        .as_str()
-        .unwrap()
-        .to_owned();
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
-    let path = format!("/v1/trips/{trip}/payment");
+    let ordered = city.api.post(&rider.token, "/v1/trips", &body).await.ok();
+    let ride = OfferedTrip::accept(rider, driver, id(&ordered).to_owned()).await;
+    let path = format!("/v1/trips/{}/payment", ride.trip);
     let page = eventually("the rider has to confirm the payment", || async {
-        let payment = city.api.get(&rider.token, &path).await.body;
+        let payment = city.api.get(&ride.rider.token, &path).await.body;
         Some(payment["confirm"]["url"].clone()).filter(Value::is_string)
     })
     .await;
     press(&city, &page, "answer", "yes").await;
-    let ride = OfferedTrip {
-        rider,
-        driver,
-        trip,
-        offer,
-    };
     ride.finish(&city).await;
 
     let token = &ride.rider.token;

@@ -113,18 +113,11 @@ pub async fn serve_a_travelling_rider_with_one_account() {
     };
     let driver = Driver::new(&west, PICKUP).await;
     let trip = rider.request(PICKUP, DROPOFF).await;
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
+    let ride = OfferedTrip::accept(rider, driver, trip).await;
     let operator = home.api.sign_in("operator").await.0;
     let erase = format!("/v1/operator/riders/{}/erase", at_home.id);
     let refused = home.api.post(&operator, &erase, &json!({})).await;
     refused.expect_error(409, "TRIP_OPEN");
-    let ride = OfferedTrip {
-        rider,
-        driver,
-        trip,
-        offer,
-    };
     ride.finish(&west).await;
     assert_eq!(ride.receipt_number().await, "SF-WEST-2008-000001");
     let trip = &ride.trip;

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 use crate::{
     DROPOFF, PICKUP, accepted_trip,
+    customers::id,
     ride::{RIDER_MESSAGES, check_messages},
     sign_in::{self, Phone},
     start_code, wait_for_payment,
@@ -133,10 +134,6 @@ async fn surge_works(rider: &Rider) {
     rider.api.get(&rider.token, SURGE).await.ok();
 }
 
-fn id(trip: &Value) -> String {
-    trip["id"].as_str().expect("an id").to_owned()
-}
-
 /// Requests a trip elsewhere, and checks that it is offered to an available driver there.
 async fn offers_work(city: &City) {
     let driver = Driver::new(city, ELSEWHERE).await;
@@ -172,10 +169,10 @@ pub async fn without_trip_prices_and_positions_work(city: Arc<City>) {
     } else {
         rider.unserved_quote_token().await
     };
-    let trip = id(&rider.request_with_quote(&quote, &key).await.ok());
-    let repeated = id(&rider.request_with_quote(&quote, &key).await.ok());
-    assert_eq!(repeated, trip);
-    rider.cancel(&trip).await.ok();
+    let trip = rider.request_with_quote(&quote, &key).await.ok();
+    let repeated = rider.request_with_quote(&quote, &key).await.ok();
+    assert_eq!(id(&repeated), id(&trip));
+    rider.cancel(id(&trip)).await.ok();
     city.api.send(start).await.ok();
     ride.end(&city).await;
     offers_work(&city).await;

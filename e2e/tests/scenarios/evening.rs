@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use crate::{
     DROPOFF, PICKUP,
     bookings::{SEARCH_TIME, book},
+    customers::Office,
     service_channel,
     sign_in::Phone,
     start_code,
@@ -20,25 +21,8 @@ use crate::{
 /// The driver who has promised a ride gets it this long before others would be asked.
 const OFFERED_BEFORE: TimeDelta = TimeDelta::minutes(5);
 
-/// An operator, as the console acts for them.
-struct Operator<'a> {
-    city: &'a City,
-    token: String,
-}
-
-impl Operator<'_> {
-    async fn get(&self, path: &str) -> Value {
-        self.city.api.get(&self.token, path).await.ok()
-    }
-
-    async fn post(&self, path: &str, body: Value) -> Value {
-        self.city.api.post(&self.token, path, &body).await.ok()
-    }
-}
-
 pub async fn has_series_promises_links_and_an_sos(city: Arc<City>) {
-    let (token, _) = city.api.sign_in("operator").await;
-    let operator = Operator { city: &city, token };
+    let operator = Office::new(&city).await;
     book_series_during_a_crash(&operator).await;
     let driver = Driver::new(&city, PICKUP).await;
     let (rider, trip) = start_promised_ride(&city, &driver).await;
@@ -52,7 +36,7 @@ pub async fn has_series_promises_links_and_an_sos(city: Arc<City>) {
 
 /// Books the way to the dialysis and back for four weeks. The trip service is killed meanwhile, and
 /// the console repeats its request.
-async fn book_series_during_a_crash(operator: &Operator<'_>) {
+async fn book_series_during_a_crash(operator: &Office<'_>) {
     let phone = Phone::new("rider").number;
     let day = |days| (operator.city.clock().now() + TimeDelta::days(days)).date_naive();
     let plan = json!({
@@ -60,19 +44,16 @@ async fn book_series_during_a_crash(operator: &Operator<'_>) {
         "back": "12:15",
     });
     let wanted = json!({"phone": phone, "series": plan});
-    let priced = operator.post("/v1/operator/series/quotes", wanted).await;
+    let priced = operator.post("series/quotes", wanted).await;
     let rides = priced["rides"].as_array().expect("rides").iter();
     let ride = |ride: &Value| json!({"quote_token": ride["quote"]["token"], "pickup_at": ride["pickup_at"]});
     let rides: Vec<Value> = rides.map(ride).collect();
     let count = rides.len();
     let order = json!({"phone": phone, "name": "Ana", "series": {"rides": rides, "payment_method": "cash"}});
-    let (booked, ()) = tokio::join!(
-        operator.post("/v1/operator/series", order),
-        operator.city.kill("trip")
-    );
+    let (booked, ()) = tokio::join!(operator.post("series", order), operator.city.kill("trip"));
     assert_eq!(booked["trips"].as_array().map(Vec::len), Some(count));
     let path = format!(
-        "/v1/operator/bookings?series={}",
+        "bookings?series={}",
         booked["series"].as_str().expect("an id")
     );
     // A list has no names if identity needs more than a second for them.
@@ -87,11 +68,8 @@ async fn book_series_during_a_crash(operator: &Operator<'_>) {
     assert!(listed.iter().all(|trip| trip["rider_name"] == "Ana"));
     let ids: Vec<&Value> = listed.iter().map(|trip| &trip["id"]).collect();
     let cancel = json!({"trips": ids, "note": "the patient has moved"});
-    let key = new_key();
-    let path = "/v1/operator/bookings/cancel";
-    let api = &operator.city.api;
-    let cancelled = api.post_with_key(&operator.token, path, &key, &cancel);
-    assert_eq!(cancelled.await.ok()["failed"], json!([]));
+    let cancelled = operator.post("bookings/cancel", cancel).await;
+    assert_eq!(cancelled["failed"], json!([]));
 }
 
 /// A driver promises a ride, confirms it, and gets it before others are asked. Returns when the
@@ -121,7 +99,7 @@ async fn start_promised_ride(city: &City, driver: &Driver) -> (Rider, String) {
 }
 
 /// The rider calls for help, and an operator takes care of it. Returns the alert.
-async fn call_for_help(operator: &Operator<'_>, rider: &Rider, trip: &str) -> String {
+async fn call_for_help(operator: &Office<'_>, rider: &Rider, trip: &str) -> String {
     let here = json!({"position": PICKUP.json()});
     // An SOS waits only a second for its trip, and two for being stored. Another SOS of the same
     // rider adds what is missing.
@@ -139,28 +117,28 @@ async fn call_for_help(operator: &Operator<'_>, rider: &Rider, trip: &str) -> St
         (&json!("SOS"), &json!(trip))
     );
     let id = alert["id"].as_str().expect("an id").to_owned();
-    let path = format!("/v1/operator/alerts/{id}/take");
+    let path = format!("alerts/{id}/take");
     let taken = operator.post(&path, json!({})).await;
     assert!(taken["taken_by"].is_string());
     id
 }
 
-async fn wait_for_first_alert(operator: &Operator<'_>, id: &Value) -> Value {
+async fn wait_for_first_alert(operator: &Office<'_>, id: &Value) -> Value {
     eventually("the console shows the SOS first", || async {
-        let open = operator.get("/v1/operator/alerts").await;
+        let open = operator.get("alerts").await;
         let first = open["alerts"][0].clone();
         (first["id"] == *id).then_some(first)
     })
     .await
 }
 
-async fn close_alert(operator: &Operator<'_>, id: &str) {
+async fn close_alert(operator: &Office<'_>, id: &str) {
     let note = json!({"note": "She is well."});
-    let path = format!("/v1/operator/alerts/{id}/close");
+    let path = format!("alerts/{id}/close");
     let closed = operator.post(&path, note.clone()).await;
     assert_eq!(closed["note"], note["note"]);
     eventually("the alert is not open any more", || async {
-        let open = operator.get("/v1/operator/alerts").await;
+        let open = operator.get("alerts").await;
         open["alerts"]
             .as_array()?
             .iter()
@@ -172,15 +150,15 @@ async fn close_alert(operator: &Operator<'_>, id: &str) {
 
 /// An operator gives a caller's ride to a driver with an old phone. The driver does every step on
 /// the page behind their link, and the caller's family follows the car with another link.
-async fn drive_by_link(operator: &Operator<'_>) {
+async fn drive_by_link(operator: &Office<'_>) {
     let phone = Phone::new("rider").number;
     let ride =
         json!({"phone": phone, "city": "sf", "pickup": PICKUP.json(), "dropoff": DROPOFF.json()});
-    let quote = operator.post("/v1/operator/quotes", ride).await;
+    let quote = operator.post("quotes", ride).await;
     let order = json!({"phone": phone, "quote_token": quote["token"], "payment_method": "cash"});
-    let booked = operator.post("/v1/operator/trips", order).await;
+    let booked = operator.post("trips", order).await;
     let trip = booked["id"].as_str().expect("an id");
-    let path = |action: &str| format!("/v1/operator/trips/{trip}/{action}");
+    let path = |action: &str| format!("trips/{trip}/{action}");
     let (_, driver) = operator.city.api.sign_in("driver").await;
     let choice = json!({"driver": driver, "note": "has no app"});
     let assigned = operator.post(&path("assign"), choice).await;

@@ -6,21 +6,14 @@ use std::sync::Arc;
 
 use hexcab_e2e::{City, Driver, Rider, eventually};
 use hexcab_proto::payment::v1::IntentState;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::{DROPOFF, PICKUP, start_code, wait_for_payment};
 
 /// Waits for a message that says whether this trip belongs to the driver.
 async fn wait_for_trip_message(driver: &Driver, trip: &str, yours: bool) -> Value {
-    let expected = format!("the driver is notified that trip {trip} has yours = {yours}");
-    eventually(&expected, || async {
-        let messages = driver.received_messages();
-        let matches = |message: &&Value| {
-            message["type"] == "trip" && message["trip"]["id"] == trip && message["yours"] == yours
-        };
-        messages.iter().rfind(matches).cloned()
-    })
-    .await
+    let fields = json!({"type": "trip", "trip": {"id": trip}, "yours": yours});
+    driver.wait_for_message(fields).await
 }
 
 pub async fn give_a_trip_to_a_nearer_driver(city: Arc<City>) {

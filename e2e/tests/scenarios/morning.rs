@@ -8,18 +8,12 @@ use serde_json::{Value, json};
 
 use crate::{
     DROPOFF, PICKUP,
+    customers::id,
     payments::{minor, wait_for_balance},
+    settlements::usd,
     sign_in::Phone,
     start_code, wait_for_payment,
 };
-
-fn id(trip: &Value) -> &str {
-    trip["id"].as_str().expect("an id")
-}
-
-fn usd(amount_minor: i64) -> Value {
-    json!({"amount_minor": amount_minor, "currency": "USD"})
-}
 
 pub async fn a_hotel_gets_three_cabs_at_once(city: Arc<City>) {
     let (operator, _) = city.api.sign_in("operator").await;

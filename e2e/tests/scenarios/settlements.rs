@@ -29,7 +29,7 @@ async fn wait_for_text(rider: &Rider, path: &str, text: &str) {
     .await;
 }
 
-fn usd(minor: i64) -> Value {
+pub fn usd(minor: i64) -> Value {
     json!({"amount_minor": minor, "currency": "USD"})
 }
 

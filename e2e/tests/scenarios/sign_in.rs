@@ -189,26 +189,18 @@ pub async fn become_driver(city: &City, session: &Value) -> Driver {
 
 /// Waits until the driver's app was told that it cannot go online for this reason.
 pub async fn is_refused_online(driver: &Driver, reason: &str) {
-    eventually("the driver is refused online", || async {
-        let messages = driver.received_messages();
-        messages
-            .iter()
-            .filter(|message| message["type"] == "error")
-            .any(|error| error["reason"] == reason)
-            .then_some(())
-    })
-    .await;
+    let error = json!({"type": "error", "reason": reason});
+    driver.wait_for_message(error).await;
 }
 
 async fn complete_ride(city: &City, rider: &Value, driver: Driver) -> OfferedTrip {
     let rider = self::rider(city, rider);
     let trip = rider.request(PICKUP, DROPOFF).await;
-    let offer = driver.wait_for_offer(&trip).await;
-    driver.accept(&trip, &offer).await.ok();
+    let ride = OfferedTrip::accept(rider, driver, trip).await;
     // An answer of identity from before the approval can reach the gateway after it, and counts for
     // some seconds.
     let accepted = eventually("the rider sees the approved vehicle", || async {
-        let accepted = rider.trip(&trip).await.ok();
+        let accepted = ride.rider.trip(&ride.trip).await.ok();
         let has_vehicle = accepted["driver_profile"]["vehicle"].is_object();
         has_vehicle.then_some(accepted)
     })
@@ -216,12 +208,6 @@ async fn complete_ride(city: &City, rider: &Value, driver: Driver) -> OfferedTri
     let seen = &accepted["driver_profile"];
     assert_eq!(seen["first_name"], "Ana", "{seen}");
     assert_eq!(seen["vehicle"]["plate"], PLATE, "{seen}");
-    let ride = OfferedTrip {
-        rider,
-        driver,
-        trip,
-        offer,
-    };
     ride.finish(city).await;
     ride
 }

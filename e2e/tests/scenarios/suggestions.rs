@@ -46,27 +46,19 @@ fn raise_base_fare(folder: &Path) {
     std::fs::write(file, dearer).unwrap();
 }
 
-fn messages_of_type(driver: &Driver, kind: &str) -> Vec<Value> {
-    let mut messages = driver.received_messages();
-    messages.retain(|message| message["type"] == kind);
-    messages
-}
-
 /// A new session can get a suggestion twice: as an event, and as the driver's current one.
 fn count_suggestions(driver: &Driver) -> usize {
-    let messages = messages_of_type(driver, "suggestion");
+    let messages = driver.received_messages();
     let ids: BTreeSet<_> = messages
         .iter()
+        .filter(|message| message["type"] == "suggestion")
         .map(|message| message["suggestion"].as_str())
         .collect();
     ids.len()
 }
 
 async fn wait_for_message(driver: &Driver, kind: &str) -> Value {
-    eventually(&format!("the driver receives a {kind}"), || async {
-        messages_of_type(driver, kind).pop()
-    })
-    .await
+    driver.wait_for_message(json!({"type": kind})).await
 }
 
 /// One driver follows a suggestion and is offered a trip there. Another dismisses it and gets no
