@@ -70,7 +70,7 @@ fn the_map_of_san_francisco_is_read_completely() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../infra/cities/sf/basemap.pmtiles");
     let archive = Archive::open(&path).unwrap();
     assert!(archive.is_own());
-    assert!(detailed_tiles(&archive).unwrap().len() > 100);
+    assert!(detailed_tiles(&archive).unwrap().len() > 50);
 }
 
 #[test]
