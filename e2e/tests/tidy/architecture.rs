@@ -54,7 +54,7 @@ fn rules_with(words: &[&str], services: &[&str]) -> Vec<String> {
         .collect()
 }
 
-const SERVICES: [&str; 9] = [
+const SERVICES: [&str; 8] = [
     "dispatch",
     "gateway",
     "identity",
@@ -62,7 +62,6 @@ const SERVICES: [&str; 9] = [
     "notification",
     "payment",
     "pricing",
-    "simulator",
     "trip",
 ];
 

@@ -3,7 +3,7 @@
 use prost_reflect::DescriptorPool;
 
 const ADDED_KINDS: &str = include_str!("../../../libs/bus/added-kinds.txt");
-/// The envelopes of the topics with consumer groups, and how many kinds each has in release 0.1.4.
+/// The envelopes of the topics with consumer groups, and how many of their kinds every consumer knows.
 const ENVELOPES: [(&str, usize); 3] = [
     ("hexcab.trip.v1.TripEvent", 24),
     ("hexcab.payment.v1.PaymentEvent", 27),

@@ -22,7 +22,7 @@ use hyper_util::{
     rt::{TokioExecutor, TokioTimer},
 };
 use parking_lot::Mutex;
-use rustls::{ClientConfig, RootCertStore};
+use rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -104,7 +104,9 @@ fn client(config: &Config, trusted: RootCertStore) -> GatewayClient {
     tcp.set_connect_timeout(Some(Duration::from_millis(config.peers_timeout_ms)));
     // This ends a download from a machine that has disappeared.
     tcp.set_keepalive(Some(IDLE));
-    let tls = ClientConfig::builder()
+    let tls = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("the provider supports the default versions")
         .with_root_certificates(trusted)
         .with_no_client_auth();
     let connector = HttpsConnectorBuilder::new()
