@@ -62,7 +62,7 @@ pub struct Roster {
     /// The number of all lines that cannot be read.
     pub problem_count: usize,
     pub unused_columns: Vec<String>,
-    /// The first line that is not UTF-8. Such lines were read as Windows-1252.
+    /// The first line that is not UTF-8. The encoding of such lines was guessed.
     pub not_utf8: Option<u64>,
 }
 

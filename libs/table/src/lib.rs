@@ -13,6 +13,7 @@
 
 mod columns;
 mod date_order;
+mod encoding;
 mod header;
 mod records;
 mod source;
@@ -23,6 +24,7 @@ use std::{borrow::Cow, cell::Cell, io, path::Path, str::FromStr};
 
 pub use columns::{Important, unused_note};
 pub use date_order::DateOrders;
+pub use encoding::{Decoded, decode};
 use records::{Fields, RecordResult, Records};
 pub use values::yes_or_no;
 
@@ -282,7 +284,7 @@ impl Rows {
         })
     }
 
-    /// The first line that is not valid UTF-8. Such lines are read as Windows-1252.
+    /// The first line that is not valid UTF-8. The encoding of such lines is guessed.
     pub fn not_utf8(&self) -> Option<u64> {
         self.records.not_utf8()
     }

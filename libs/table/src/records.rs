@@ -4,14 +4,9 @@
 //! the file, and it loads lines of any length into memory. Here a damaged line costs only its own
 //! row. The error names that row, and reading continues with the next line.
 
-use std::{
-    borrow::Cow,
-    io::{self, Read as _},
-};
+use std::io::{self, Read as _};
 
-use encoding_rs::WINDOWS_1252;
-
-use super::source::Text;
+use super::{encoding::decode, source::Text};
 
 /// The maximum length of a record in bytes. A longer one means that the file is damaged.
 const RECORD_MAX: usize = 1 << 20;
@@ -252,15 +247,9 @@ impl Fields {
     fn split(&mut self, record: &[u8], separator: u8) -> Quotes {
         self.text.clear();
         self.ends.clear();
-        // The encoding is not detected from the content: chardetng takes a table in Windows-1252
-        // with the name Çelik in 20 rows for Chinese.
-        let text = str::from_utf8(record);
-        self.was_not_utf8 = text.is_err();
-        let text = text.map_or_else(
-            |_| WINDOWS_1252.decode_without_bom_handling(record).0,
-            Cow::Borrowed,
-        );
-        let text = text.trim_end_matches(['\r', '\n']);
+        let decoded = decode(record);
+        self.was_not_utf8 = !decoded.is_utf8;
+        let text = decoded.text.trim_end_matches(['\r', '\n']);
         if text.contains('"') {
             return self.split_quoted(text, char::from(separator));
         }

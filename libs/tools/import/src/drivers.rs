@@ -44,8 +44,8 @@ pub struct ReadOptions {
     pub columns: Vec<ColumnName>,
     /// The order in dates such as 05/06/2027. Without it, the other dates of the file show it.
     pub dates: Option<DateOrder>,
-    /// Whether lines that are not UTF-8 are in Windows-1252. Riders see the names, so this is never
-    /// guessed.
+    /// Whether lines that are not UTF-8 are read. Riders see the names, so their encoding is not
+    /// guessed by default.
     pub windows_1252: bool,
     /// The country of phone numbers that have no country code, such as `AT`.
     pub country: Option<String>,

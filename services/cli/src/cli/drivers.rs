@@ -47,8 +47,7 @@ pub struct ImportDriversArguments {
     /// dates in the file]
     #[arg(long, value_name = "ORDER", value_parser = date_order)]
     pub dates: Option<DateOrder>,
-    /// Read lines that are not UTF-8 as Windows-1252, the encoding of Windows in Western Europe and
-    /// America
+    /// Also read lines that are not UTF-8, as Windows saves them in Western Europe and America
     #[arg(long)]
     pub windows_1252: bool,
     /// Id of the partner fleet of these drivers, such as acme [default: they belong to the host fleet]

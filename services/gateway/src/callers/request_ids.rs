@@ -52,9 +52,7 @@ pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<RequestId>, Problem
 /// The header `Idempotency-Key` as text. Some clients encode headers in UTF-8, others in Latin-1.
 pub(crate) fn sent_key(headers: &HeaderMap) -> Option<String> {
     let bytes = headers.get(KEY_HEADER)?.as_bytes();
-    let text = String::from_utf8(bytes.to_vec())
-        .unwrap_or_else(|_| bytes.iter().copied().map(char::from).collect());
-    Some(unquoted(text.trim()).to_owned())
+    Some(unquoted(hexcab_table::decode(bytes).text.trim()).to_owned())
 }
 
 /// Reads an idempotency key. A UUID is the same key in every spelling.

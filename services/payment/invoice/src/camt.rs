@@ -6,10 +6,7 @@
 //!
 //! Invariant: a file is read whole or refused. No booked amount is dropped.
 
-use std::{
-    borrow::Cow,
-    collections::{HashMap, HashSet},
-};
+use std::collections::{HashMap, HashSet};
 
 use chrono::NaiveDate;
 use hexcab_text::{joined, plain};
@@ -147,7 +144,8 @@ pub(crate) fn read(
     if file.starts_with(b"PK\x03\x04") {
         return Err(ReadError::Archive);
     }
-    let root = Element::parse(&decoded(file))?;
+    // ISO 20022 demands UTF-8, but some banks write ISO 8859-1.
+    let root = Element::parse(&hexcab_table::decode(file).text)?;
     let statements: Vec<(&str, &Element)> = MESSAGES
         .into_iter()
         .flat_map(|(message, path)| root.all(path).into_iter().map(move |it| (message, it)))
@@ -209,14 +207,6 @@ pub(crate) fn read(
 
 /// The end of a [`bank::Booking::source`] whose keys contain the payers' end-to-end ids.
 pub const WITH_PAYER_IDS: &str = " with end-to-end ids";
-
-/// ISO 20022 demands UTF-8, but some banks write ISO 8859-1.
-fn decoded(file: &[u8]) -> Cow<'_, str> {
-    match str::from_utf8(file) {
-        Ok(text) => Cow::Borrowed(text),
-        Err(_) => encoding_rs::mem::decode_latin1(file),
-    }
-}
 
 pub(crate) fn limited(text: &str) -> String {
     text.chars().take(TEXT_CHARS_MAX).collect()

@@ -57,7 +57,7 @@ pub(super) fn track(text: &str) -> Option<(Point, Point, i64)> {
 pub(super) fn notes_about(not_utf8: Option<u64>, repeated: u64) -> impl Iterator<Item = String> {
     let encoding = not_utf8.map(|line| {
         format!(
-            "line {line} is not valid UTF-8; such lines were read as Windows-1252, which affects only the names of cabs"
+            "line {line} is not valid UTF-8; the encoding of such lines was guessed, which affects only the names of cabs"
         )
     });
     let clock = (repeated > 0).then(|| {

@@ -58,7 +58,7 @@ fn check_places(folder: &str) -> anyhow::Result<()> {
     while rows.next_row()?.is_some() {}
     if let Some(line) = rows.not_utf8() {
         println!(
-            "{folder}/{OWN_PLACES_FILE}:{line}: the line is not UTF-8 and is read as Windows-1252, which garbles letters such as Ł; save the file as \"CSV UTF-8\""
+            "{folder}/{OWN_PLACES_FILE}:{line}: the line is not UTF-8, so its encoding is guessed, which can garble letters such as Ł; save the file as \"CSV UTF-8\""
         );
     }
     Ok(())
