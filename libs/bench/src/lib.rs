@@ -8,12 +8,14 @@
 
 mod options;
 pub mod pgbench;
+mod process;
 mod processor;
 mod report;
 pub mod ride;
 mod server;
 
 pub use options::Options;
+pub use process::Process;
 pub use processor::{ProcessorTime, Speed, used, used_with_children};
-pub use report::{machine, median, ratio_spread, write};
+pub use report::{machine, median, ratio_spread};
 pub use server::{STOP_TIMEOUT, Server};

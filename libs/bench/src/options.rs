@@ -35,6 +35,36 @@ impl Options {
             .block_on(benchmark(options))
     }
 
+    /// Measures once for each round, and prints the figures of each.
+    ///
+    /// # Errors
+    /// Fails if a measurement fails.
+    pub async fn repeat<T: std::fmt::Display>(
+        self,
+        mut measure: impl AsyncFnMut() -> anyhow::Result<T>,
+    ) -> anyhow::Result<Vec<T>> {
+        let mut rounds = Vec::new();
+        for round in 1..=self.rounds {
+            eprintln!("round {round} of {}", self.rounds);
+            let figures = measure().await?;
+            eprintln!("  {figures}");
+            rounds.push(figures);
+        }
+        Ok(rounds)
+    }
+
+    /// Prints the tables of `./dev bench NAME`. With `--write`, it also writes them into the page.
+    ///
+    /// # Errors
+    /// Fails if docs/reference/benchmarks.md has no place for them.
+    pub fn publish(self, name: &str, tables: &str) -> anyhow::Result<()> {
+        println!("{tables}");
+        if self.write {
+            crate::report::write(name, tables)?;
+        }
+        Ok(())
+    }
+
     /// Parses the arguments. Returns `None` if they ask for help.
     fn parse(arguments: impl Iterator<Item = String>) -> anyhow::Result<Option<Self>> {
         let mut options = Self {

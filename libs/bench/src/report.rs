@@ -43,10 +43,7 @@ pub async fn machine(url: &str) -> anyhow::Result<String> {
 }
 
 /// Replaces the tables of `./dev bench NAME` in docs/reference/benchmarks.md.
-///
-/// # Errors
-/// Fails if the page has no place for them.
-pub fn write(name: &str, tables: &str) -> anyhow::Result<()> {
+pub(crate) fn write(name: &str, tables: &str) -> anyhow::Result<()> {
     let page = std::fs::read_to_string(PAGE).with_context(|| format!("cannot read {PAGE}"))?;
     std::fs::write(PAGE, replaced(&page, name, tables)?)
         .with_context(|| format!("cannot write {PAGE}"))

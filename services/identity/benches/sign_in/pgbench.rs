@@ -22,7 +22,7 @@ COMMIT;
 
 pub async fn prepare(stack: &Stack) -> anyhow::Result<()> {
     stack.create_database(DATABASE).await?;
-    let mut database = PgConnection::connect(&stack.url(DATABASE)).await?;
+    let mut database = PgConnection::connect(&stack.server.url(DATABASE)).await?;
     sqlx::raw_sql(
         "DROP TRIGGER codes_added_are_counted ON codes;
          CREATE TABLE bench_people AS

@@ -1,15 +1,9 @@
 //! Starts what is measured: a private Postgres with fsync on, identity in this process, and a
 //! gateway.
 
-use std::{
-    collections::HashMap,
-    process::{Child, Command, Stdio},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use anyhow::{Context as _, ensure};
-use hexcab_bench::Server;
+use hexcab_bench::{Process, Server};
 use hexcab_chassis::{
     App, Clock, GrpcServer, Readiness, Secret, ServerConfig, Tasks,
     client::{Channel, ClientConfig, channel},
@@ -101,16 +95,6 @@ async fn create_database(server: &Server, name: &str) -> anyhow::Result<Database
     Ok(store)
 }
 
-/// The process of the gateway. It also ends when the benchmark fails.
-struct Gateway(Child);
-
-impl Drop for Gateway {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 pub struct Stack {
     pub hash_key: HashKey,
     pub signer: Signer,
@@ -119,7 +103,7 @@ pub struct Stack {
     pub gateway_url: String,
     pub server: Server,
     running: Tasks,
-    gateway: Gateway,
+    gateway: Process,
     _broker: Broker,
 }
 
@@ -179,37 +163,12 @@ impl Stack {
         }
         let port = ReservedPort::reserve();
         let gateway_url = format!("http://{}", port.addr());
-        let key = server.folder().join("user.pem");
-        let toml = server.folder().join("gateway.toml");
-        std::fs::write(&key, public)?;
-        let text = format!(
-            "[http]\nlisten = \"{}\"\n[auth]\npublic_key_file = {key:?}\n\
-             [rate]\nper_second = 1000000\nburst = 1000000\n\
+        let sections = format!(
+            "[rate]\nper_second = 1000000\nburst = 1000000\n\
              [peers]\nidentity = {identity_url:?}\n[kafka]\nbrokers = {:?}\n",
-            port.addr(),
             broker.brokers(),
         );
-        std::fs::write(&toml, text)?;
-        let exe = std::env::current_exe()?;
-        let binary = exe
-            .parent()
-            .and_then(|deps| deps.parent())
-            .context("the folder of the binaries")?
-            .join("hexcab-gateway");
-        ensure!(
-            binary.is_file(),
-            "{} is missing: use ./dev bench sign-in",
-            binary.display()
-        );
-        let log = std::fs::File::create(server.folder().join("gateway.log"))?;
-        let gateway = Command::new(binary)
-            .arg("--config")
-            .arg(&toml)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(log)
-            .spawn()
-            .context("cannot start hexcab-gateway")?;
+        let gateway = Process::start_gateway(&server, port.addr(), &public, &sections)?;
         let config = ClientConfig {
             timeout_ms: CALL_TIMEOUT_MS,
             ..ClientConfig::default()
@@ -223,26 +182,19 @@ impl Stack {
             gateway_url,
             server,
             running,
-            gateway: Gateway(gateway),
+            gateway,
             _broker: broker,
         })
     }
 
     /// Waits until the gateway answers.
     pub async fn gateway_is_ready(&self) -> anyhow::Result<()> {
-        let until = tokio::time::Instant::now() + START_TIMEOUT;
         let url = format!("{}/readyz", self.gateway_url);
-        while !reqwest::get(&url)
-            .await
-            .is_ok_and(|answer| answer.status().is_success())
-        {
-            if tokio::time::Instant::now() > until {
-                let log = std::fs::read_to_string(self.server.folder().join("gateway.log"))?;
-                anyhow::bail!("the gateway did not come up: {log}");
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        Ok(())
+        let is_ready = async || {
+            let answer = reqwest::get(&url).await;
+            answer.is_ok_and(|answer| answer.status().is_success())
+        };
+        self.gateway.wait_until(START_TIMEOUT, is_ready).await
     }
 
     /// Creates another database with the same tables and accounts.
@@ -251,12 +203,8 @@ impl Stack {
         Ok(())
     }
 
-    pub fn url(&self, database: &str) -> String {
-        self.server.url(database)
-    }
-
     pub fn identity_url(&self) -> String {
-        self.url(DATABASE_NAME)
+        self.server.url(DATABASE_NAME)
     }
 
     /// Stops everything and removes the folder.

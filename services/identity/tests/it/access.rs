@@ -2,15 +2,14 @@
 
 use hexcab_chassis::token::{DriverApproval, ExpiringDocument};
 use hexcab_proto::identity::v1::{
-    ChangePhoneRequest, CreatePositionKeyRequest, DriverState, OperatorRole, Role, SignInRequest,
-    WatchAccessRequest, WatchAccessResponse, access_service_client::AccessServiceClient,
-    contact_service_client::ContactServiceClient,
+    CreatePositionKeyRequest, DriverState, OperatorRole, Role, SignInRequest, WatchAccessRequest,
+    WatchAccessResponse, access_service_client::AccessServiceClient,
     position_key_service_client::PositionKeyServiceClient,
 };
 use tonic::Streaming;
 
 use crate::{
-    drivers::{Fleet, OPERATOR, application, approval, new_id, suspension},
+    drivers::{Fleet, application, approval, new_id, suspension},
     office::Office,
     test_service::{PHONE, TestService, code_request, sign_in_request},
 };
@@ -98,17 +97,7 @@ async fn a_new_number_and_signing_out_everywhere_revoke_position_keys() {
     };
 
     let key = create_key().await;
-    let change = ChangePhoneRequest {
-        request_id: new_id(),
-        account: driver.clone(),
-        phone: "+14155550123".to_owned(),
-        operator: OPERATOR.to_owned(),
-        ..ChangePhoneRequest::default()
-    };
-    ContactServiceClient::new(fleet.service.channel.clone())
-        .change_phone(change)
-        .await
-        .unwrap();
+    fleet.service.change_phone(&driver, "+14155550123").await;
     gateway
         .learn(|changes| changes.revoked_position_keys.contains(&key))
         .await;

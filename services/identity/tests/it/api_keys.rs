@@ -11,9 +11,10 @@ use hexcab_proto::{
 use tonic::{Code, Status};
 use uuid::Uuid;
 
-use crate::test_service::{TestService, refusal};
-
-const OPERATOR: &str = "operators/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
+use crate::{
+    drivers::OPERATOR,
+    test_service::{TestService, refusal},
+};
 
 type Client = ApiKeyServiceClient<Channel>;
 

@@ -3,10 +3,9 @@
 
 use hexcab_chassis::client::Channel;
 use hexcab_proto::identity::v1::{
-    AddRiderRequest, ChangePhoneRequest, EraseAccountRequest, ExportAccountRequest,
-    FindAccountsRequest, GetContactRequest, GetRidersRequest,
-    contact_service_client::ContactServiceClient, privacy_service_client::PrivacyServiceClient,
-    rider_service_client::RiderServiceClient,
+    AddRiderRequest, ChangePhoneRequest, ExportAccountRequest, FindAccountsRequest,
+    GetContactRequest, GetRidersRequest, contact_service_client::ContactServiceClient,
+    privacy_service_client::PrivacyServiceClient, rider_service_client::RiderServiceClient,
 };
 use hexcab_types::{OperatorId, RiderId};
 use tonic::{Code, Status};
@@ -93,14 +92,7 @@ async fn the_number_of_an_account_is_known_until_it_is_erased() {
     let refused = phone(&mut contacts, &driver).await;
     assert_eq!(refusal(refused), contact_not_found());
 
-    let erase = EraseAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: account.clone(),
-        operator: operator(),
-        ..EraseAccountRequest::default()
-    };
-    let mut privacy = PrivacyServiceClient::new(service.channel.clone());
-    privacy.erase_account(erase).await.unwrap();
+    service.erase(&account).await;
     for refused in [
         phone(&mut contacts, &account).await,
         change(&mut contacts, for_account(&account, NEW)).await,

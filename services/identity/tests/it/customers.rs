@@ -14,7 +14,7 @@ use tonic::Status;
 use crate::{
     drivers::new_id,
     guards::refused_by,
-    test_service::{TestService, refusal},
+    test_service::{TestService, assert_refused, refusal},
 };
 
 pub const CLINIC: LatLng = LatLng {
@@ -138,7 +138,7 @@ async fn a_customer_is_created_once_and_keeps_its_number_and_city() {
     let repeated = service.save_customer(&creation, clinic("Bay")).await;
     assert_eq!(repeated.unwrap(), created);
     let reused = service.save_customer(&creation, clinic("Other")).await;
-    assert_eq!(refusal(reused).0, "REQUEST_ID_REUSED");
+    assert_refused(reused, "REQUEST_ID_REUSED");
 
     let change = new_id();
     let blocked = Customer {
@@ -184,7 +184,7 @@ async fn a_customer_is_created_once_and_keeps_its_number_and_city() {
     };
     service.save_customer(&new_id(), last).await.unwrap();
     let next = service.save_customer(&new_id(), clinic("Next")).await;
-    assert_eq!(refusal(next).0, "CUSTOMERS_LIMITED");
+    assert_refused(next, "CUSTOMERS_LIMITED");
     let pg = service.db.connect().await;
     let moved = refused_by(&pg, "UPDATE customers SET city = 'la'").await;
     assert_eq!(moved, "customers_keep_number_and_city");

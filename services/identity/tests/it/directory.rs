@@ -3,9 +3,8 @@
 use hexcab_chassis::client::Channel;
 use hexcab_proto::identity::v1::{
     self as pb, AccountMatch, DriverState, MatchedField, SearchAccountsRequest,
-    SearchAccountsResponse, contact_service_client::ContactServiceClient,
-    directory_service_client::DirectoryServiceClient, driver_service_client::DriverServiceClient,
-    fleet_service_client::FleetServiceClient, privacy_service_client::PrivacyServiceClient,
+    SearchAccountsResponse, directory_service_client::DirectoryServiceClient,
+    driver_service_client::DriverServiceClient, fleet_service_client::FleetServiceClient,
     rider_service_client::RiderServiceClient,
 };
 use hexcab_types::RiderId;
@@ -18,7 +17,6 @@ use crate::{
 };
 
 const ACME: &str = "fleets/acme";
-const OPERATOR: &str = "operators/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
 
 struct Directory {
     service: TestService,
@@ -175,15 +173,7 @@ async fn a_phone_number_is_found_in_every_usual_form() {
 async fn only_the_house_finds_somebody_by_an_earlier_number() {
     let directory = Directory::start().await;
     let rider = directory.add_rider(PHONE, "").await;
-    let change = pb::ChangePhoneRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: rider.clone(),
-        phone: "+12125550177".to_owned(),
-        operator: OPERATOR.to_owned(),
-        ..pb::ChangePhoneRequest::default()
-    };
-    let mut contacts = ContactServiceClient::new(directory.channel());
-    contacts.change_phone(change).await.unwrap();
+    directory.service.change_phone(&rider, "+12125550177").await;
     let found = directory.ask(search(PHONE)).await.unwrap().riders;
     assert_eq!(found[0].field(), MatchedField::EarlierPhone);
     assert_eq!(names(found), [rider]);
@@ -233,14 +223,7 @@ async fn a_partner_fleet_gets_only_its_drivers() {
 async fn an_erased_rider_is_not_found_and_has_no_name() {
     let directory = Directory::start().await;
     let rider = directory.add_rider(PHONE, "Ana Silva").await;
-    let erase = pb::EraseAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: rider.clone(),
-        operator: OPERATOR.to_owned(),
-        ..pb::EraseAccountRequest::default()
-    };
-    let mut privacy = PrivacyServiceClient::new(directory.channel());
-    privacy.erase_account(erase).await.unwrap();
+    directory.service.erase(&rider).await;
     assert!(directory.riders("silva").await.is_empty());
     assert!(directory.riders(PHONE).await.is_empty());
     let unknown = RiderId::from(Uuid::new_v4()).name();

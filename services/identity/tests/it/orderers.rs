@@ -5,8 +5,7 @@ use hexcab_proto::{
     common::v1::{Billing, BillingField},
     identity::v1::{
         self as pb, AuthorizeOrderResponse, Member, Orderer, Voucher,
-        api_key_service_client::ApiKeyServiceClient, contact_service_client::ContactServiceClient,
-        orderer_service_client::OrdererServiceClient, privacy_service_client::PrivacyServiceClient,
+        api_key_service_client::ApiKeyServiceClient, orderer_service_client::OrdererServiceClient,
     },
 };
 use tonic::Status;
@@ -14,7 +13,7 @@ use tonic::Status;
 use crate::{
     customers::{CLINIC, clinic},
     drivers::{OPERATOR, new_id},
-    test_service::{PHONE, TestService, refusal},
+    test_service::{PHONE, TestService, assert_refused},
 };
 
 const EMAIL: &str = "ana@example.com";
@@ -59,12 +58,8 @@ impl Scene {
             fields: patient(),
             ..pb::AuthorizeOrderRequest::default()
         };
-        Ok(self
-            .service
-            .customers()
-            .authorize_order(request)
-            .await?
-            .into_inner())
+        let response = self.service.customers().authorize_order(request).await?;
+        Ok(response.into_inner())
     }
 
     /// Checks the change of a ride. It names neither a cost centre nor the required field.
@@ -138,13 +133,8 @@ impl Scene {
             customer: self.customer.name.clone(),
             voucher: Some(voucher),
         };
-        Ok(self
-            .client()
-            .create_voucher(request)
-            .await?
-            .into_inner()
-            .voucher
-            .unwrap())
+        let created = self.client().create_voucher(request).await?;
+        Ok(created.into_inner().voucher.unwrap())
     }
 }
 
@@ -159,16 +149,13 @@ fn patient() -> Vec<BillingField> {
 async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
     let mut scene = Scene::start().await;
     let ana = scene.sign_in(PHONE).await;
-    assert_eq!(refusal(scene.order(&ana).await).0, "CUSTOMER_NOT_FOUND");
+    assert_refused(scene.order(&ana).await, "CUSTOMER_NOT_FOUND");
     for invalid in [
         &[[PHONE, "C"]][..],
         &[["555", ""]],
         &[[PHONE, "A"], ["+1 415 555 0100", "B"]],
     ] {
-        assert_eq!(
-            refusal(scene.save_members(invalid).await).0,
-            "FIELD_INVALID"
-        );
+        assert_refused(scene.save_members(invalid).await, "FIELD_INVALID");
     }
     scene
         .save_members(&[[PHONE, "B"], [" Ana@Example.com", "B"]])
@@ -182,7 +169,7 @@ async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
         .service
         .pause("SELECT customer_id FROM customers")
         .await;
-    assert_eq!(refusal(scene.order(&ana).await).0, "CUSTOMER_NOT_FOUND");
+    assert_refused(scene.order(&ana).await, "CUSTOMER_NOT_FOUND");
     scene.service.resume().await;
     let authorized = scene.order(&ana).await.unwrap();
     let expected = Billing {
@@ -201,10 +188,7 @@ async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
         customer: scene.other.clone(),
         ..ana.clone()
     };
-    assert_eq!(
-        refusal(scene.order(&elsewhere).await).0,
-        "CUSTOMER_NOT_FOUND"
-    );
+    assert_refused(scene.order(&elsewhere).await, "CUSTOMER_NOT_FOUND");
 
     let ana = Orderer {
         confirmed_email: EMAIL.into(),
@@ -245,7 +229,7 @@ async fn a_member_is_known_by_their_phone_or_their_confirmed_address() {
         .unwrap();
     let request = pb::FindPayerRequest { orderer: Some(ana) };
     let found = scene.service.customers().find_payer(request).await;
-    assert_eq!(refusal(found).0, "CUSTOMER_BLOCKED");
+    assert_refused(found, "CUSTOMER_BLOCKED");
 }
 
 #[tokio::test]
@@ -258,28 +242,8 @@ async fn the_next_owner_of_a_number_is_no_member() {
         .unwrap();
     let erased = scene.sign_in(phones[0]).await;
     let moved = scene.sign_in(phones[1]).await;
-    let erase = pb::EraseAccountRequest {
-        request_id: new_id(),
-        account: erased.rider,
-        operator: OPERATOR.to_owned(),
-        ..pb::EraseAccountRequest::default()
-    };
-    let channel = scene.service.channel.clone();
-    PrivacyServiceClient::new(channel.clone())
-        .erase_account(erase)
-        .await
-        .unwrap();
-    let change = pb::ChangePhoneRequest {
-        request_id: new_id(),
-        account: moved.rider.clone(),
-        phone: phones[2].to_owned(),
-        operator: OPERATOR.to_owned(),
-        ..pb::ChangePhoneRequest::default()
-    };
-    ContactServiceClient::new(channel)
-        .change_phone(change)
-        .await
-        .unwrap();
+    scene.service.erase(&erased.rider).await;
+    scene.service.change_phone(&moved.rider, phones[2]).await;
     let left = scene.members().await;
     assert_eq!((left.len(), &*left[0].contact), (1, phones[2]));
 
@@ -288,7 +252,7 @@ async fn the_next_owner_of_a_number_is_no_member() {
     let pg = scene.service.db.connect().await;
     let by_fleet = sqlx::query("UPDATE accounts SET fleet_phone_time = now()");
     by_fleet.execute(pg.pool()).await.unwrap();
-    assert_eq!(refusal(scene.order(&moved).await).0, "CUSTOMER_NOT_FOUND");
+    assert_refused(scene.order(&moved).await, "CUSTOMER_NOT_FOUND");
 }
 
 #[tokio::test]
@@ -304,13 +268,8 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
         }),
     };
     let create = async || {
-        Ok::<_, Status>(
-            scene
-                .client()
-                .create_desk(request.clone())
-                .await?
-                .into_inner(),
-        )
+        let created = scene.client().create_desk(request.clone()).await;
+        created.map(tonic::Response::into_inner)
     };
     let created = create().await.unwrap();
     assert_eq!(create().await.unwrap(), created);
@@ -332,7 +291,7 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
         .service
         .pause("SELECT desk_id FROM customer_desks")
         .await;
-    assert_eq!(refusal(scene.order(&orderer).await).0, "DESK_NOT_FOUND");
+    assert_refused(scene.order(&orderer).await, "DESK_NOT_FOUND");
     scene.service.resume().await;
     let billing = scene.order(&orderer).await.unwrap().billing.unwrap();
     assert_eq!((&billing.desk, &*billing.cost_centre), (&desk.name, "B"));
@@ -340,7 +299,7 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
         customer: scene.other.clone(),
         ..orderer.clone()
     };
-    assert_eq!(refusal(scene.order(&for_other).await).0, "DESK_NOT_FOUND");
+    assert_refused(scene.order(&for_other).await, "DESK_NOT_FOUND");
 
     let of_trip = Orderer {
         customer: billing.customer,
@@ -356,9 +315,9 @@ async fn a_desk_orders_with_its_key_until_it_is_removed() {
         desk: desk.name,
     };
     scene.client().remove_desk(remove).await.unwrap();
-    assert_eq!(refusal(create().await).0, "DESK_NOT_FOUND");
-    assert_eq!(refusal(scene.order(&orderer).await).0, "DESK_NOT_FOUND");
-    assert_eq!(refusal(scene.order(&of_trip).await).0, "DESK_NOT_FOUND");
+    assert_refused(create().await, "DESK_NOT_FOUND");
+    assert_refused(scene.order(&orderer).await, "DESK_NOT_FOUND");
+    assert_refused(scene.order(&of_trip).await, "DESK_NOT_FOUND");
 }
 
 #[tokio::test]
@@ -392,7 +351,7 @@ async fn a_changed_ride_keeps_to_the_limits_of_the_voucher_that_its_trip_names()
         (&of_other, IN_TIME, 2_000, "VOUCHER_NOT_FOUND"),
     ] {
         let changed = scene.change(orderer, time, amount_minor).await;
-        assert_eq!(refusal(changed).0, reason);
+        assert_refused(changed, reason);
     }
 
     let end = pb::EndVoucherRequest {
@@ -402,7 +361,7 @@ async fn a_changed_ride_keeps_to_the_limits_of_the_voucher_that_its_trip_names()
     };
     scene.client().end_voucher(end).await.unwrap();
     let changed = scene.change(&guest, IN_TIME, 2_000).await;
-    assert_eq!(refusal(changed).0, "VOUCHER_NOT_FOUND");
+    assert_refused(changed, "VOUCHER_NOT_FOUND");
 }
 
 #[tokio::test]
@@ -456,29 +415,17 @@ async fn a_key_bills_only_the_customers_that_it_names() {
         bill(&unknown, "").await.unwrap_err().message(),
         unnamed.message()
     );
-    assert_eq!(refusal(bill("", &code).await).0, "CUSTOMER_NOT_FOUND");
+    assert_refused(bill("", &code).await, "CUSTOMER_NOT_FOUND");
 
     set(&key.name, &[customer, customer]).await.unwrap();
     bill(customer, "").await.unwrap();
     bill("", &code).await.unwrap();
-    assert_eq!(
-        refusal(bill(&scene.other, "").await).0,
-        "CUSTOMER_NOT_FOUND"
-    );
+    assert_refused(bill(&scene.other, "").await, "CUSTOMER_NOT_FOUND");
 
-    assert_eq!(
-        refusal(set(&key.name, &[&unknown]).await).0,
-        "FIELD_INVALID"
-    );
-    assert_eq!(
-        refusal(create("trips:write", &[customer]).await).0,
-        "FIELD_INVALID"
-    );
+    assert_refused(set(&key.name, &[&unknown]).await, "FIELD_INVALID");
+    assert_refused(create("trips:write", &[customer]).await, "FIELD_INVALID");
     let unlimited = create("trips:write", &[]).await.unwrap();
-    assert_eq!(
-        refusal(set(&unlimited.name, &[customer]).await).0,
-        "FIELD_INVALID"
-    );
+    assert_refused(set(&unlimited.name, &[customer]).await, "FIELD_INVALID");
 }
 
 #[tokio::test]
@@ -489,7 +436,7 @@ async fn a_change_needs_no_details_for_the_invoice() {
         is_operator: true,
         ..Orderer::default()
     };
-    assert_eq!(refusal(scene.order(&office).await).0, "COST_CENTRE_INVALID");
+    assert_refused(scene.order(&office).await, "COST_CENTRE_INVALID");
     let changed = scene.change(&office, "2026-05-29T08:30", 2_000).await;
     assert_eq!(changed.unwrap().credit_limit_minor, Some(90_000));
 }
@@ -527,17 +474,14 @@ async fn a_voucher_has_a_limit_and_its_code_is_free_when_it_has_ended() {
     for (change, reason) in cases {
         let mut invalid = party.clone();
         change(&mut invalid);
-        assert_eq!(
-            refusal(scene.create_voucher(&new_id(), invalid).await).0,
-            reason
-        );
+        assert_refused(scene.create_voucher(&new_id(), invalid).await, reason);
     }
     let guest = Orderer {
         voucher_code: "Gala2026".into(),
         ..Orderer::default()
     };
     scene.service.pause("SELECT voucher_id FROM vouchers").await;
-    assert_eq!(refusal(scene.order(&guest).await).0, "VOUCHER_NOT_FOUND");
+    assert_refused(scene.order(&guest).await, "VOUCHER_NOT_FOUND");
     scene.service.resume().await;
     let authorized = scene.order(&guest).await.unwrap();
     assert_eq!(

@@ -6,15 +6,14 @@ use hexcab_chassis::client::Channel;
 use hexcab_identity::{database::Database, drivers::domain::image::IMAGE_MAX_BYTES};
 use hexcab_pg::Pg;
 use hexcab_proto::identity::v1::{
-    ApproveDriverRequest, DeletePhotoRequest, Driver, EraseAccountRequest, GetPhotoContentRequest,
+    ApproveDriverRequest, DeletePhotoRequest, Driver, GetPhotoContentRequest,
     GetPhotoContentResponse, PhotoFormat, PhotoState, PhotoSubject, RejectPhotoRequest,
     UploadPhotoRequest, photo_service_client::PhotoServiceClient,
-    privacy_service_client::PrivacyServiceClient,
 };
 use tonic::{Code, Status};
 
 use crate::{
-    drivers::{Fleet, OPERATOR, application, approval, new_id, suspension},
+    drivers::{Fleet, application, approval, new_id, suspension},
     guards::refused_by,
     test_service::{PHONE, refusal},
 };
@@ -201,14 +200,7 @@ async fn images_are_deleted_after_the_check_of_a_document_and_after_a_suspension
 async fn an_erasure_deletes_the_images() {
     let applicant = Applicant::new().await;
     applicant.upload(applicant.face()).await.unwrap();
-    let request = EraseAccountRequest {
-        request_id: new_id(),
-        account: applicant.name.clone(),
-        operator: OPERATOR.to_owned(),
-        ..EraseAccountRequest::default()
-    };
-    let mut privacy = PrivacyServiceClient::new(applicant.fleet.service.channel.clone());
-    privacy.erase_account(request).await.unwrap();
+    applicant.fleet.service.erase(&applicant.name).await;
     assert_eq!(applicant.images().await, 0);
 }
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use hexcab_chassis::client::Channel;
 use hexcab_identity::database::Database;
 use hexcab_proto::identity::v1::{
-    CreatePositionKeyRequest, EndPositionKeyRequest, EraseAccountRequest, ExportAccountRequest,
-    FindPositionKeyRequest, ListPositionKeysRequest, PositionKey, SetPositionKeysAvailableRequest,
+    CreatePositionKeyRequest, EndPositionKeyRequest, FindPositionKeyRequest,
+    ListPositionKeysRequest, PositionKey, SetPositionKeysAvailableRequest,
     position_key_service_client::PositionKeyServiceClient,
     privacy_service_client::PrivacyServiceClient,
 };
@@ -17,10 +17,9 @@ use uuid::Uuid;
 use crate::{
     drivers::Fleet,
     guards::refused_by,
-    test_service::{PHONE, refusal},
+    privacy::export_request,
+    test_service::{PHONE, erase_request, refusal},
 };
-
-const OPERATOR: &str = "operators/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
 
 struct Keys(PositionKeyServiceClient<Channel>);
 
@@ -186,20 +185,10 @@ async fn keys_are_exported_and_erased_with_the_account() {
     let mut keys = Keys::new(&fleet);
     let (_, secret) = keys.create(new_key(&ana)).await.unwrap();
     let mut privacy = PrivacyServiceClient::new(fleet.service.channel.clone());
-    let export = ExportAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: ana.clone(),
-        operator: String::new(),
-    };
+    let export = export_request(&ana);
     let exported = privacy.export_account(export).await.unwrap().into_inner();
     assert_eq!(exported.position_keys[0].title, "Pixel 9");
-    let erase = EraseAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: ana,
-        operator: OPERATOR.to_owned(),
-        ..EraseAccountRequest::default()
-    };
-    privacy.erase_account(erase).await.unwrap();
+    privacy.erase_account(erase_request(&ana)).await.unwrap();
     assert_eq!(refusal(keys.find(&secret).await), key_invalid());
 }
 

@@ -12,15 +12,15 @@ use uuid::Uuid;
 
 use crate::{
     customers::clinic,
-    drivers::{Fleet, application, new_id},
-    test_service::{PHONE, TestService, code_request, code_wrong, refusal, session_ended, wrong},
+    drivers::{Fleet, OPERATOR, application, new_id},
+    test_service::{
+        PHONE, TestService, code_request, code_wrong, erase_request, refusal, session_ended, wrong,
+    },
 };
-
-const OPERATOR: &str = "operators/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
 
 type Client = PrivacyServiceClient<Channel>;
 
-fn export_request(account: &str) -> ExportAccountRequest {
+pub fn export_request(account: &str) -> ExportAccountRequest {
     ExportAccountRequest {
         request_id: Uuid::new_v4().to_string(),
         account: account.to_owned(),
@@ -131,12 +131,7 @@ async fn an_operator_erases_a_rider_and_the_event_is_repeated() {
     let mut service = TestService::start().await;
     let mut client = Client::new(service.channel.clone());
     let rider = service.sign_in(PHONE).await;
-    let request = EraseAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: rider.account.clone(),
-        operator: OPERATOR.to_owned(),
-        ..EraseAccountRequest::default()
-    };
+    let request = erase_request(&rider.account);
     erase(&mut client, request).await.unwrap();
     let token = rider.tokens.unwrap().refresh_token;
     assert_eq!(refusal(service.refresh(&token).await), session_ended());

@@ -2,18 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use hexcab_chassis::client::Channel;
 use hexcab_proto::identity::v1::{
-    AddRiderRequest, CreateDeskRequest, Desk, EraseAccountRequest, ExportAccountRequest,
-    FindRiderRequest, GetRidersRequest, RenameRiderRequest, Rider, SignInRequest,
+    AddRiderRequest, CreateDeskRequest, Desk, FindRiderRequest, FindRiderResponse,
+    GetRidersRequest, RenameRiderRequest, SignInRequest,
     orderer_service_client::OrdererServiceClient, privacy_service_client::PrivacyServiceClient,
     rider_service_client::RiderServiceClient,
 };
-use hexcab_types::{OperatorId, RiderId};
+use hexcab_types::RiderId;
 use tonic::Code;
 use uuid::Uuid;
 
 use crate::{
     customers::clinic,
+    privacy::export_request,
     test_service::{PHONE, TestService, code_request_of, refusal, sign_in_request},
 };
 
@@ -31,23 +33,26 @@ fn add_request(phone: &str, full_name: &str) -> AddRiderRequest {
     }
 }
 
+fn rider_client(service: &TestService) -> RiderServiceClient<Channel> {
+    RiderServiceClient::new(service.channel.clone())
+}
+
+async fn find(service: &TestService, phone: &str) -> FindRiderResponse {
+    let request = FindRiderRequest {
+        phone: phone.to_owned(),
+    };
+    let found = rider_client(service).find_rider(request).await;
+    found.unwrap().into_inner()
+}
+
 #[tokio::test]
 async fn a_caller_gets_one_account_and_can_sign_in_to_it() {
     let mut service = TestService::start().await;
-    let mut client = RiderServiceClient::new(service.channel.clone());
-    let mut find = async || -> Option<Rider> {
-        let phone = "+1 (415) 555-0100".to_owned();
-        let found = client
-            .find_rider(FindRiderRequest { phone })
-            .await
-            .unwrap()
-            .into_inner();
-        assert_eq!(found.phone, PHONE);
-        found.rider
-    };
-    assert_eq!(find().await, None);
+    let found = find(&service, "+1 (415) 555-0100").await;
+    assert_eq!(found.phone, PHONE);
+    assert_eq!(found.rider, None);
 
-    let mut client = RiderServiceClient::new(service.channel.clone());
+    let mut client = rider_client(&service);
     let first = add_request(PHONE, " Ana Silva ");
     let added = client.add_rider(first.clone()).await.unwrap().into_inner();
     let rider = added.rider.unwrap();
@@ -71,11 +76,7 @@ async fn a_caller_gets_one_account_and_can_sign_in_to_it() {
         (signed_in.account.as_str(), signed_in.created),
         (rider.name.as_str(), false)
     );
-    let export = ExportAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: rider.name.clone(),
-        operator: String::new(),
-    };
+    let export = export_request(&rider.name);
     let mut privacy = PrivacyServiceClient::new(service.channel.clone());
     let export = privacy.export_account(export).await.unwrap().into_inner();
     assert_eq!(export.full_name, "Ana Silva");
@@ -93,9 +94,7 @@ async fn a_caller_gets_one_account_and_can_sign_in_to_it() {
             name: name.to_owned(),
             full_name: full_name.to_owned(),
         };
-        let renamed = RiderServiceClient::new(service.channel.clone())
-            .rename_rider(request)
-            .await;
+        let renamed = rider_client(&service).rename_rider(request).await;
         renamed.map(|renamed| renamed.into_inner().rider.unwrap().full_name)
     };
     assert_eq!(
@@ -108,13 +107,7 @@ async fn a_caller_gets_one_account_and_can_sign_in_to_it() {
     assert_eq!(unknown.0, "CONTACT_NOT_FOUND");
 
     // The trips of an erased account have its id, so nobody gets it again.
-    let erase = EraseAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: rider.name,
-        operator: OperatorId::from(Uuid::new_v4()).name(),
-        ..EraseAccountRequest::default()
-    };
-    privacy.erase_account(erase).await.unwrap();
+    service.erase(&rider.name).await;
     assert!(listed().await.is_empty());
     assert_eq!(refusal(client.add_rider(first).await), used);
 }
@@ -133,27 +126,19 @@ async fn no_account_gets_the_id_of_a_desk() {
         }),
     };
     let mut orderers = OrdererServiceClient::new(service.channel.clone());
-    let desk = orderers
-        .create_desk(request)
-        .await
-        .unwrap()
-        .into_inner()
-        .desk
-        .unwrap();
+    let created = orderers.create_desk(request).await.unwrap();
+    let desk = created.into_inner().desk.unwrap();
     let (_, desk_id) = desk.name.rsplit_once('/').unwrap();
     let request = AddRiderRequest {
         new_rider: format!("riders/{desk_id}"),
         ..add_request(PHONE, "")
     };
-    let mut riders = RiderServiceClient::new(service.channel.clone());
+    let mut riders = rider_client(&service);
     assert_eq!(refusal(riders.add_rider(request).await).0, "RIDER_ID_USED");
 }
 
 async fn new_rider(service: &TestService, phone: &str) -> String {
-    let phone = phone.to_owned();
-    let mut riders = RiderServiceClient::new(service.channel.clone());
-    let found = riders.find_rider(FindRiderRequest { phone }).await;
-    found.unwrap().into_inner().new_rider
+    find(service, phone).await.new_rider
 }
 
 fn version(rider: &str) -> usize {
@@ -169,7 +154,7 @@ async fn a_number_without_an_account_keeps_one_id_in_the_form_of_other_riders() 
     let signed_up = service.sign_in("+14155550101").await.account;
     assert_eq!([version(&first), version(&signed_up)], [8, 8]);
 
-    let mut riders = RiderServiceClient::new(service.channel.clone());
+    let mut riders = rider_client(&service);
     let add = |new_rider: &str| AddRiderRequest {
         new_rider: new_rider.to_owned(),
         ..add_request(PHONE, "")
@@ -177,14 +162,7 @@ async fn a_number_without_an_account_keeps_one_id_in_the_form_of_other_riders() 
     riders.add_rider(add(&first)).await.unwrap();
     assert_eq!(new_rider(&service, PHONE).await, "");
 
-    let erase = EraseAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: first.clone(),
-        operator: OperatorId::from(Uuid::new_v4()).name(),
-        ..EraseAccountRequest::default()
-    };
-    let mut privacy = PrivacyServiceClient::new(service.channel.clone());
-    privacy.erase_account(erase).await.unwrap();
+    service.erase(&first).await;
     let second = new_rider(&service, PHONE).await;
     assert_ne!(second, first);
     let added = riders.add_rider(add(&second)).await.unwrap().into_inner();
@@ -278,7 +256,7 @@ async fn the_new_owner_of_a_number_does_not_open_an_account_that_is_no_longer_us
     );
 
     service.pass(100 * DAY_S);
-    let mut riders = RiderServiceClient::new(service.channel.clone());
+    let mut riders = rider_client(&service);
     riders.add_rider(add_request(PHONE, "")).await.unwrap();
     service.pass(100 * DAY_S);
     assert_eq!(

@@ -13,16 +13,20 @@ use hexcab_identity::{
     app, config::Config, database::DATABASE, sign_in::domain::limits::CodeLimits,
 };
 use hexcab_proto::identity::v1::{
-    EndSessionsRequest, ListSessionsRequest, RefreshSessionRequest, Role, SendCodeRequest,
-    SendCodeResponse, Session, SignInRequest, SignInResponse, Tokens,
-    identity_service_client::IdentityServiceClient,
+    ChangePhoneRequest, EndSessionsRequest, EraseAccountRequest, ListSessionsRequest,
+    RefreshSessionRequest, Role, SendCodeRequest, SendCodeResponse, Session, SignInRequest,
+    SignInResponse, Tokens, contact_service_client::ContactServiceClient,
+    identity_service_client::IdentityServiceClient, privacy_service_client::PrivacyServiceClient,
 };
 use hexcab_sender::config::{SenderConfig, SenderKind};
 use hexcab_testkit::{TEST_TIMEOUT, TestDb};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
-use crate::sms_receiver::SmsReceiver;
+use crate::{
+    drivers::{OPERATOR, new_id},
+    sms_receiver::SmsReceiver,
+};
 
 pub type Client = IdentityServiceClient<Channel>;
 
@@ -155,6 +159,25 @@ impl TestService {
         response.into_inner().sessions
     }
 
+    /// Erases an account as an operator.
+    pub async fn erase(&self, account: &str) {
+        let mut privacy = PrivacyServiceClient::new(self.channel.clone());
+        privacy.erase_account(erase_request(account)).await.unwrap();
+    }
+
+    /// Changes the number of an account as an operator.
+    pub async fn change_phone(&self, account: &str, phone: &str) {
+        let request = ChangePhoneRequest {
+            request_id: new_id(),
+            account: account.to_owned(),
+            phone: phone.to_owned(),
+            operator: OPERATOR.to_owned(),
+            ..ChangePhoneRequest::default()
+        };
+        let mut contacts = ContactServiceClient::new(self.channel.clone());
+        contacts.change_phone(request).await.unwrap();
+    }
+
     /// Ends one session of an account, or all if `session` is empty.
     pub async fn end(&mut self, account: &str, session: &str) {
         let request = EndSessionsRequest {
@@ -203,6 +226,16 @@ pub fn sign_in_request(phone: &str, code: &str) -> SignInRequest {
     }
 }
 
+/// A new request of an operator to erase an account.
+pub fn erase_request(account: &str) -> EraseAccountRequest {
+    EraseAccountRequest {
+        request_id: new_id(),
+        account: account.to_owned(),
+        operator: OPERATOR.to_owned(),
+        ..EraseAccountRequest::default()
+    }
+}
+
 /// Another code than this one.
 pub fn wrong(code: &str) -> &'static str {
     if code == "000000" { "111111" } else { "000000" }
@@ -220,4 +253,9 @@ pub fn code_wrong() -> (String, Code) {
 
 pub fn session_ended() -> (String, Code) {
     ("SESSION_ENDED".to_owned(), Code::Unauthenticated)
+}
+
+#[track_caller]
+pub fn assert_refused<T: std::fmt::Debug>(answer: Result<T, Status>, reason: &str) {
+    assert_eq!(refusal(answer).0, reason);
 }

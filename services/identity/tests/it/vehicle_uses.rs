@@ -1,7 +1,7 @@
 //! A vehicle that two drivers share has one driver at a time.
 
 use hexcab_proto::identity::v1::{
-    EraseAccountRequest, ExportAccountRequest, ReportVehicleUseRequest,
+    ExportAccountRequest, ReportVehicleUseRequest,
     VehicleUse::{Available, Offline, OnTrip},
     privacy_service_client::PrivacyServiceClient,
     shift_service_client::ShiftServiceClient,
@@ -9,11 +9,9 @@ use hexcab_proto::identity::v1::{
 use uuid::Uuid;
 
 use crate::{
-    drivers::{Fleet, application},
-    test_service::PHONE,
+    drivers::{Fleet, OPERATOR, application},
+    test_service::{PHONE, erase_request},
 };
-
-const OPERATOR: &str = "operators/7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e6f";
 
 #[tokio::test]
 async fn a_vehicle_changes_its_driver_when_one_goes_online_but_not_during_a_trip() {
@@ -64,13 +62,7 @@ async fn a_vehicle_changes_its_driver_when_one_goes_online_but_not_during_a_trip
     };
     let exported = privacy.export_account(export()).await.unwrap().into_inner();
     assert_eq!(exported.vehicle_use.unwrap().plate, "7ABC123");
-    let erase = EraseAccountRequest {
-        request_id: Uuid::new_v4().to_string(),
-        account: night.clone(),
-        operator: OPERATOR.to_owned(),
-        ..EraseAccountRequest::default()
-    };
-    privacy.erase_account(erase).await.unwrap();
+    privacy.erase_account(erase_request(&night)).await.unwrap();
     let exported = privacy.export_account(export()).await.unwrap().into_inner();
     assert_eq!(exported.vehicle_use, None);
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hexcab_proto::location::v1::{
     CountCellsRequest, DriverStatus, FeatureSet, FindNearbyBatchRequest, FindNearbyRequest,
-    GetDriverPositionRequest, GetDriverPositionsRequest, Ping, ReportPingsRequest,
+    GetDriverPositionsRequest, Ping, ReportPingsRequest,
 };
 
 use crate::service::{CENTRE, Service, around_centre, driver, refusal};
@@ -20,18 +20,9 @@ async fn ten_drivers(service: &mut Service) {
     assert_eq!(service.report(pings).await, (10, 0, 0));
 }
 
-async fn names(service: &mut Service, request: FindNearbyRequest) -> Vec<String> {
-    let answer = service
-        .client
-        .find_nearby(request)
-        .await
-        .unwrap()
-        .into_inner();
-    answer
-        .drivers
-        .into_iter()
-        .map(|found| found.driver)
-        .collect()
+async fn names(service: &Service, request: FindNearbyRequest) -> Vec<String> {
+    let found = service.find(request).await;
+    found.into_iter().map(|found| found.driver).collect()
 }
 
 #[tokio::test]
@@ -43,13 +34,7 @@ async fn the_nearest_drivers_come_first_with_distance_and_age() {
         limit: 3,
         ..around_centre()
     };
-    let found = service
-        .client
-        .find_nearby(asked)
-        .await
-        .unwrap()
-        .into_inner()
-        .drivers;
+    let found = service.find(asked).await;
     let names: Vec<&str> = found.iter().map(|found| found.driver.as_str()).collect();
     assert_eq!(names, [driver(1), driver(2), driver(3)]);
     assert!(
@@ -72,23 +57,10 @@ async fn positions_tell_whether_and_where_a_driver_moves() {
         ..service.ping(number)
     });
     assert_eq!(service.report(pings.to_vec()).await, (2, 0, 0));
-    let found = service
-        .client
-        .find_nearby(around_centre())
-        .await
-        .unwrap()
-        .into_inner()
-        .drivers;
+    let found = service.find(around_centre()).await;
     assert_eq!(found.len(), 2);
     for near in found {
-        let position = service
-            .client
-            .get_driver_position(GetDriverPositionRequest {
-                driver: near.driver.clone(),
-            })
-            .await
-            .unwrap()
-            .into_inner();
+        let position = service.position(near.driver.clone()).await.unwrap();
         let drives = near.driver == driver(1);
         assert_eq!((near.moving, near.heading_deg), (drives, 270));
         assert_eq!((position.moving, position.heading_deg), (drives, 270));
@@ -127,13 +99,13 @@ async fn a_search_filters_by_radius_exclusions_status_and_product() {
         radius_m: 250,
         ..around_centre()
     };
-    assert_eq!(names(&mut service, near).await, [driver(1), driver(2)]);
+    assert_eq!(names(&service, near).await, [driver(1), driver(2)]);
     let without = FindNearbyRequest {
         limit: 2,
         excluded_drivers: vec![driver(1)],
         ..around_centre()
     };
-    assert_eq!(names(&mut service, without).await, [driver(2), driver(3)]);
+    assert_eq!(names(&service, without).await, [driver(2), driver(3)]);
     service.manual_clock.advance(Duration::from_secs(1));
     let busy = Ping {
         status: DriverStatus::OnTrip.into(),
@@ -145,17 +117,17 @@ async fn a_search_filters_by_radius_exclusions_status_and_product() {
         limit: 1,
         ..around_centre()
     };
-    assert_eq!(names(&mut service, free).await, [driver(2)]);
+    assert_eq!(names(&service, free).await, [driver(2)]);
     let on_trip = FindNearbyRequest {
         statuses: vec![DriverStatus::OnTrip.into()],
         ..around_centre()
     };
-    assert_eq!(names(&mut service, on_trip).await, [driver(1)]);
+    assert_eq!(names(&service, on_trip).await, [driver(1)]);
     let xl = FindNearbyRequest {
         product: "xl".into(),
         ..around_centre()
     };
-    assert_eq!(names(&mut service, xl).await, Vec::<String>::new());
+    assert_eq!(names(&service, xl).await, Vec::<String>::new());
 }
 
 #[tokio::test]
@@ -179,8 +151,7 @@ async fn a_search_with_needs_finds_drivers_with_all_of_these_features() {
             set(&["Pets!"]),
         ],
     };
-    let answer = service.client.report_pings(request).await.unwrap();
-    let rejected = answer.into_inner().rejected;
+    let rejected = service.send(request).await.rejected;
     assert_eq!(
         (rejected.len(), rejected[0].index, &rejected[0].reason[..]),
         (1, 4, "FEATURE_SET_MISSING")
@@ -195,19 +166,12 @@ async fn a_search_with_needs_finds_drivers_with_all_of_these_features() {
             needs,
             ..around_centre()
         };
-        assert_eq!(names(&mut service, asked).await, expected);
+        assert_eq!(names(&service, asked).await, expected);
     }
-    let found = service
-        .client
-        .find_nearby(around_centre())
-        .await
-        .unwrap()
-        .into_inner()
-        .drivers;
+    let found = service.find(around_centre()).await;
     assert_eq!(found[2].features, ["pets", "wheelchair"]);
-    let position = GetDriverPositionRequest { driver: driver(3) };
-    let position = service.client.get_driver_position(position).await.unwrap();
-    assert_eq!(position.into_inner().features, ["pets", "wheelchair"]);
+    let position = service.position(driver(3)).await.unwrap();
+    assert_eq!(position.features, ["pets", "wheelchair"]);
     let invalid = FindNearbyRequest {
         needs: vec!["Pets!".to_owned()],
         ..around_centre()
@@ -224,10 +188,10 @@ async fn drivers_older_than_max_age_are_not_returned() {
     let mut service = Service::start().await;
     ten_drivers(&mut service).await;
     service.manual_clock.advance(Duration::from_secs(15));
-    assert_eq!(names(&mut service, around_centre()).await.len(), 10);
+    assert_eq!(names(&service, around_centre()).await.len(), 10);
     service.manual_clock.advance(Duration::from_millis(1));
     assert_eq!(
-        names(&mut service, around_centre()).await.len(),
+        names(&service, around_centre()).await.len(),
         0,
         "the default maximum age is 15 s"
     );
@@ -235,7 +199,7 @@ async fn drivers_older_than_max_age_are_not_returned() {
         max_age_ms: 60_000,
         ..around_centre()
     };
-    assert_eq!(names(&mut service, patient).await.len(), 10);
+    assert_eq!(names(&service, patient).await.len(), 10);
 }
 
 #[tokio::test]
@@ -273,23 +237,12 @@ async fn available_drivers_are_counted_per_cell() {
         city: "sf".into(),
         max_age_ms: 0,
     };
-    let cells = service
-        .client
-        .count_cells(asked.clone())
-        .await
-        .unwrap()
-        .into_inner()
-        .cells;
+    let count_cells = async || {
+        let counted = service.client.clone().count_cells(asked.clone()).await;
+        counted.unwrap().into_inner().cells
+    };
+    let cells = count_cells().await;
     assert_eq!(cells.iter().map(|cell| cell.available).sum::<i32>(), 10);
     service.manual_clock.advance(Duration::from_secs(16));
-    assert_eq!(
-        service
-            .client
-            .count_cells(asked)
-            .await
-            .unwrap()
-            .into_inner()
-            .cells,
-        []
-    );
+    assert_eq!(count_cells().await, []);
 }

@@ -5,21 +5,10 @@ use std::time::Duration;
 
 use hexcab_proto::{
     common::v1::LatLng,
-    location::v1::{
-        DriverStatus, GetDriverPositionRequest, GetDriverTrackRequest, ListTrackPositionsRequest,
-        Ping, ReportPingsRequest,
-    },
+    location::v1::{DriverStatus, GetDriverTrackRequest, ListTrackPositionsRequest, Ping},
 };
 
-use crate::service::{CENTRE, Service, around_centre, driver};
-
-/// A point this many metres north of the centre.
-fn north(metres: i32) -> LatLng {
-    LatLng {
-        lat_e7: CENTRE.lat_e7 + metres * 90,
-        ..CENTRE
-    }
-}
+use crate::service::{Service, around_centre, batch, driver, north};
 
 /// A ping of driver 1 from a phone whose clock is off by `clock_s` seconds.
 fn ping(service: &Service, at: LatLng, clock_s: i64, status: DriverStatus) -> Ping {
@@ -32,10 +21,8 @@ fn ping(service: &Service, at: LatLng, clock_s: i64, status: DriverStatus) -> Pi
     }
 }
 
-async fn position(service: &mut Service) -> Option<LatLng> {
-    let asked = GetDriverPositionRequest { driver: driver(1) };
-    let answer = service.client.get_driver_position(asked).await;
-    answer.unwrap().into_inner().position
+async fn position(service: &Service) -> Option<LatLng> {
+    service.position(driver(1)).await.unwrap().position
 }
 
 #[tokio::test]
@@ -46,13 +33,7 @@ async fn a_driver_whose_phones_clock_is_wrong_is_found() {
             service.manual_clock.advance(Duration::from_secs(4));
             let ping = ping(&service, north(metres), clock_s, DriverStatus::Available);
             assert_eq!(service.report(vec![ping]).await, (1, 0, 0), "{clock_s} s");
-            let found = service
-                .client
-                .find_nearby(around_centre())
-                .await
-                .unwrap()
-                .into_inner()
-                .drivers;
+            let found = service.find(around_centre()).await;
             assert_eq!(found[0].position, Some(north(metres)), "{clock_s} s");
         }
     }
@@ -69,17 +50,7 @@ async fn a_position_without_a_gps_fix_does_not_replace_the_last_one() {
         ping(&service, north(20), 0, DriverStatus::EnRoute),
         ping(&service, nowhere, 0, DriverStatus::EnRoute),
     ];
-    let request = ReportPingsRequest {
-        city: "sf".into(),
-        pings,
-        feature_sets: Vec::new(),
-    };
-    let answer = service
-        .client
-        .report_pings(request)
-        .await
-        .unwrap()
-        .into_inner();
+    let answer = service.send(batch(pings)).await;
     assert_eq!(answer.accepted, 1);
     let [refused] = answer.rejected.as_slice() else {
         panic!("{answer:?}");
@@ -88,7 +59,7 @@ async fn a_position_without_a_gps_fix_does_not_replace_the_last_one() {
         (refused.index, refused.reason.as_str()),
         (1, "POSITION_MISSING")
     );
-    assert_eq!(position(&mut service).await, Some(north(20)));
+    assert_eq!(position(&service).await, Some(north(20)));
 }
 
 #[tokio::test]
@@ -110,13 +81,13 @@ async fn pings_of_a_second_phone_are_refused_during_a_trip() {
             (0, 0, 1),
             "the phone at home is refused"
         );
-        assert_eq!(position(&mut service).await, Some(north(metres)));
+        assert_eq!(position(&service).await, Some(north(metres)));
     }
     // The phone on the trip reports the end of the trip, which counts.
     let free = ping(&service, north(650), 0, DriverStatus::Available);
     service.manual_clock.advance(Duration::from_secs(2));
     assert_eq!(service.report(vec![free]).await, (1, 0, 0));
-    assert_eq!(position(&mut service).await, Some(north(650)));
+    assert_eq!(position(&service).await, Some(north(650)));
 }
 
 #[tokio::test]
@@ -144,7 +115,7 @@ async fn positions_sent_after_a_tunnel_are_part_of_the_track() {
         ping(&service, north(metres), recorded_s, DriverStatus::EnRoute)
     });
     assert_eq!(service.report(pings.to_vec()).await, (1, 3, 0));
-    assert_eq!(position(&mut service).await, Some(north(0)));
+    assert_eq!(position(&service).await, Some(north(0)));
     let asked = GetDriverTrackRequest { driver: driver(1) };
     let track = service.client.get_driver_track(asked).await.unwrap();
     let distance_m = track.into_inner().legs[0].distance_m;
@@ -167,8 +138,7 @@ async fn a_position_is_doubtful_after_a_jump_or_with_the_accuracy_of_a_radio_mas
             ..ping(&service, north(metres), 0, DriverStatus::Available)
         };
         service.report(vec![sent]).await;
-        let found = service.client.find_nearby(around_centre()).await.unwrap();
-        let near = found.into_inner().drivers.remove(0);
+        let near = service.find(around_centre()).await.remove(0);
         assert_eq!(
             near.doubtful, is_doubtful,
             "{metres} m within {accuracy_m} m"
@@ -185,8 +155,7 @@ async fn a_faked_position_is_rejected_and_kept_as_evidence() {
         ..ping(&service, north(0), 0, DriverStatus::EnRoute)
     };
     assert_eq!(service.report(vec![faked]).await, (0, 0, 1));
-    let asked = GetDriverPositionRequest { driver: driver(1) };
-    let unknown = service.client.get_driver_position(asked).await.unwrap_err();
+    let unknown = service.position(driver(1)).await.unwrap_err();
     assert_eq!(unknown.code(), tonic::Code::NotFound);
     let asked = ListTrackPositionsRequest {
         driver: driver(1),

@@ -1,14 +1,32 @@
 //! Pings through streams and single calls, including late, early and duplicate ones.
 
+use std::time::Duration;
+
 use futures::StreamExt as _;
-use hexcab_proto::location::v1::{
-    GetDriverPositionRequest, Ping, ReportPingsRequest, StreamPingsRequest,
-};
+use hexcab_proto::location::v1::{Ping, StreamPingsRequest, StreamPingsResponse};
 use hexcab_telemetry::metrics::{self, KeyValue};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
+use tonic::Streaming;
 
-use crate::service::{Service, around_centre, driver, refusal};
+use crate::service::{Service, around_centre, batch, driver, refusal};
+
+fn stream_batch(pings: Vec<Ping>) -> StreamPingsRequest {
+    StreamPingsRequest {
+        city: "sf".into(),
+        pings,
+        feature_sets: Vec::new(),
+    }
+}
+
+async fn stream(
+    service: &mut Service,
+    batches: Vec<StreamPingsRequest>,
+) -> Streaming<StreamPingsResponse> {
+    let batches = futures::stream::iter(batches);
+    let answers = service.client.stream_pings(batches).await;
+    answers.unwrap().into_inner()
+}
 
 #[tokio::test]
 async fn an_invalid_ping_does_not_affect_the_others_in_its_batch() {
@@ -41,17 +59,7 @@ async fn an_invalid_ping_does_not_affect_the_others_in_its_batch() {
             ..service.ping(6)
         },
     ];
-    let request = ReportPingsRequest {
-        city: "sf".into(),
-        pings,
-        feature_sets: Vec::new(),
-    };
-    let answer = service
-        .client
-        .report_pings(request)
-        .await
-        .unwrap()
-        .into_inner();
+    let answer = service.send(batch(pings)).await;
     assert_eq!((answer.accepted, answer.stale), (2, 0));
     // Other tests in this process may increase the counter, too.
     assert!(counted("accepted") >= before.0 + 2.0);
@@ -90,13 +98,7 @@ async fn duplicate_and_late_pings_change_nothing() {
     };
     assert_eq!(service.report(vec![moved.clone()]).await, (1, 0, 0));
     assert_eq!(service.report(vec![moved, late]).await, (0, 2, 0));
-    let asked = GetDriverPositionRequest { driver: driver(1) };
-    let found = service
-        .client
-        .get_driver_position(asked)
-        .await
-        .unwrap()
-        .into_inner();
+    let found = service.position(driver(1)).await.unwrap();
     assert_eq!(
         (found.position.unwrap().lat_e7, found.city.as_str()),
         (377_900_000, "sf")
@@ -115,14 +117,7 @@ async fn a_stream_answers_batches_in_order_and_ends_at_shutdown() {
         .into_inner();
     for count in 1..=3_u128 {
         let pings = (1..=count).map(|number| service.ping(number)).collect();
-        sender
-            .send(StreamPingsRequest {
-                city: "sf".into(),
-                pings,
-                feature_sets: Vec::new(),
-            })
-            .await
-            .unwrap();
+        sender.send(stream_batch(pings)).await.unwrap();
         let answer = answers.next().await.unwrap().unwrap();
         assert_eq!((answer.accepted, answer.stale), (1, count as i32 - 1));
     }
@@ -139,15 +134,9 @@ async fn a_stream_for_an_unknown_city_ends_with_an_error() {
     let mut service = Service::start().await;
     let batch = StreamPingsRequest {
         city: "atlantis".into(),
-        pings: vec![service.ping(1)],
-        feature_sets: Vec::new(),
+        ..stream_batch(vec![service.ping(1)])
     };
-    let mut answers = service
-        .client
-        .stream_pings(futures::stream::iter([batch]))
-        .await
-        .unwrap()
-        .into_inner();
+    let mut answers = stream(&mut service, vec![batch]).await;
     let (reason, code, message) = refusal(answers.message().await);
     assert_eq!(
         (reason.as_str(), code),
@@ -161,32 +150,17 @@ async fn a_driver_silent_for_180_seconds_is_not_found() {
     let mut service = Service::start().await;
     let ping = service.ping(1);
     service.report(vec![ping]).await;
-    service
-        .manual_clock
-        .advance(std::time::Duration::from_secs(180));
-    let asked = GetDriverPositionRequest { driver: driver(1) };
-    let found = service
-        .client
-        .get_driver_position(asked.clone())
-        .await
-        .unwrap()
-        .into_inner();
+    service.manual_clock.advance(Duration::from_secs(180));
+    let found = service.position(driver(1)).await.unwrap();
     assert_eq!(found.age_ms, 180_000);
-    service
-        .manual_clock
-        .advance(std::time::Duration::from_millis(1));
-    let (reason, code, _) = refusal(service.client.get_driver_position(asked).await);
+    service.manual_clock.advance(Duration::from_millis(1));
+    let (reason, code, _) = refusal(service.position(driver(1)).await);
     assert_eq!(
         (reason.as_str(), code),
         ("DRIVER_NOT_SEEN", tonic::Code::NotFound)
     );
-    let nearby = service
-        .client
-        .find_nearby(around_centre())
-        .await
-        .unwrap()
-        .into_inner();
-    assert_eq!(nearby.drivers, []);
+    let nearby = service.find(around_centre()).await;
+    assert_eq!(nearby, []);
 }
 
 #[tokio::test]
@@ -209,17 +183,7 @@ async fn a_ping_may_name_its_driver_by_the_bytes_of_the_id() {
             ..service.ping(3)
         },
     ];
-    let batch = StreamPingsRequest {
-        city: "sf".into(),
-        pings,
-        feature_sets: Vec::new(),
-    };
-    let mut answers = service
-        .client
-        .stream_pings(futures::stream::iter([batch]))
-        .await
-        .unwrap()
-        .into_inner();
+    let mut answers = stream(&mut service, vec![stream_batch(pings)]).await;
     let answer = answers.message().await.unwrap().unwrap();
     assert_eq!((answer.accepted, answer.stale), (1, 0));
     let rejected: Vec<(i32, &str)> = answer
@@ -229,8 +193,7 @@ async fn a_ping_may_name_its_driver_by_the_bytes_of_the_id() {
         .collect();
     assert_eq!(rejected, [(1, "DRIVER_INVALID"), (2, "DRIVER_INVALID")]);
     assert!(answer.rejected[1].detail.contains("15 bytes"), "{answer:?}");
-    let asked = GetDriverPositionRequest { driver: driver(1) };
-    assert!(service.client.get_driver_position(asked).await.is_ok());
+    assert!(service.position(driver(1)).await.is_ok());
 }
 
 #[tokio::test]
@@ -244,19 +207,10 @@ async fn a_stream_refuses_each_bad_ping_with_its_index_and_keeps_the_rest() {
         },
         ..service.ping(number as u128 + 1)
     });
-    let whole = StreamPingsRequest {
-        city: "sf".into(),
-        pings: pings.collect(),
-        feature_sets: Vec::new(),
-    };
+    let whole = stream_batch(pings.collect());
     let mut too_many = whole.clone();
     too_many.pings.push(service.ping(1));
-    let mut answers = service
-        .client
-        .stream_pings(futures::stream::iter([whole.clone(), whole, too_many]))
-        .await
-        .unwrap()
-        .into_inner();
+    let mut answers = stream(&mut service, vec![whole.clone(), whole, too_many]).await;
     let bad: Vec<i32> = (0..10).map(|hundred| hundred * 100 + 99).collect();
     for (accepted, stale) in [(990, 0), (0, 990)] {
         let answer = answers.message().await.unwrap().unwrap();

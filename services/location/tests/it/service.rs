@@ -9,7 +9,8 @@ use hexcab_location::{Config, app, store::StoreConfig};
 use hexcab_proto::{
     common::v1::LatLng,
     location::v1::{
-        DriverStatus, FindNearbyRequest, Ping, ReportPingsRequest,
+        DriverStatus, FindNearbyRequest, GetDriverPositionRequest, GetDriverPositionResponse,
+        NearbyDriver, Ping, ReportPingsRequest, ReportPingsResponse,
         location_service_client::LocationServiceClient,
     },
 };
@@ -109,19 +110,27 @@ impl Service {
         }
     }
 
+    pub async fn send(&mut self, batch: ReportPingsRequest) -> ReportPingsResponse {
+        self.client.report_pings(batch).await.unwrap().into_inner()
+    }
+
+    pub async fn find(&self, request: FindNearbyRequest) -> Vec<NearbyDriver> {
+        let found = self.client.clone().find_nearby(request).await;
+        found.unwrap().into_inner().drivers
+    }
+
+    pub async fn position(
+        &self,
+        driver: String,
+    ) -> Result<GetDriverPositionResponse, tonic::Status> {
+        let request = GetDriverPositionRequest { driver };
+        let found = self.client.clone().get_driver_position(request).await?;
+        Ok(found.into_inner())
+    }
+
     /// Sends pings and returns how many were accepted, stale and rejected.
     pub async fn report(&mut self, pings: Vec<Ping>) -> (i32, i32, usize) {
-        let request = ReportPingsRequest {
-            city: "sf".into(),
-            pings,
-            feature_sets: Vec::new(),
-        };
-        let answer = self
-            .client
-            .report_pings(request)
-            .await
-            .unwrap()
-            .into_inner();
+        let answer = self.send(batch(pings)).await;
         (answer.accepted, answer.stale, answer.rejected.len())
     }
 }
@@ -153,6 +162,22 @@ pub const CENTRE: LatLng = LatLng {
 
 pub fn driver(number: u128) -> String {
     DriverId::from(Uuid::from_u128(number)).name()
+}
+
+/// A point this many metres north of the centre.
+pub fn north(metres: i32) -> LatLng {
+    LatLng {
+        lat_e7: CENTRE.lat_e7 + metres * 90,
+        ..CENTRE
+    }
+}
+
+pub fn batch(pings: Vec<Ping>) -> ReportPingsRequest {
+    ReportPingsRequest {
+        city: "sf".into(),
+        pings,
+        feature_sets: Vec::new(),
+    }
 }
 
 pub fn around_centre() -> FindNearbyRequest {

@@ -21,7 +21,7 @@ use hexcab_proto::{
 };
 use hexcab_testkit::eventually;
 
-use crate::service::{CENTRE, Client, Service, around_centre};
+use crate::service::{Client, Service, around_centre, north};
 
 /// The configuration of a new keyspace on the shared node; `None` without Cassandra. Positions are
 /// written and read more often than by default, so that tests finish sooner.
@@ -67,14 +67,6 @@ async fn found(client: &Client, point: LatLng) -> Vec<NearbyDriver> {
         .unwrap()
         .into_inner()
         .drivers
-}
-
-/// A point this many metres north of the centre.
-fn north(metres: i32) -> LatLng {
-    LatLng {
-        lat_e7: CENTRE.lat_e7 + metres * 90,
-        ..CENTRE
-    }
 }
 
 fn ping_at(service: &Service, number: u128, point: LatLng) -> Ping {

@@ -34,23 +34,17 @@ fn main() -> anyhow::Result<()> {
 async fn run(options: Options) -> anyhow::Result<()> {
     let stack = stack::Stack::start().await?;
     pgbench::prepare(&stack).await?;
-    let mut rounds = Vec::new();
-    for round in 1..=options.rounds {
-        eprintln!("round {round} of {}", options.rounds);
-        let figures = report::Figures {
+    let measure = async || {
+        Ok(report::Figures {
             written: pgbench::run(&stack, options.seconds).await?,
             recorded: load::run(&stack, options.seconds).await?,
             offered: offers::run(&stack, options.seconds).await?,
-        };
-        eprintln!("  {figures}");
-        rounds.push(figures);
-    }
+        })
+    };
+    let rounds = options.repeat(measure).await?;
     eprintln!("opening sessions");
     let memory = sessions::run(&stack).await?;
     let table = report::table(&stack, &rounds, &memory).await?;
-    println!("{table}");
-    if options.write {
-        hexcab_bench::write("notification", &table)?;
-    }
+    options.publish("notification", &table)?;
     stack.stop().await
 }

@@ -5,7 +5,6 @@
 //! server that answers every call with an empty message, so nobody has a trip.
 
 use std::{
-    process::{Child, Command, Stdio},
     sync::{
         Arc,
         atomic::{AtomicUsize, Ordering},
@@ -18,9 +17,10 @@ use axum::{
     Router,
     body::Body,
     http::{HeaderMap, HeaderValue, header::CONTENT_TYPE},
-    response::{IntoResponse, Response},
+    response::{IntoResponse as _, Response},
 };
 use futures::{SinkExt as _, StreamExt as _, TryStreamExt as _, future::try_join_all, stream};
+use hexcab_bench::Process;
 use hexcab_chassis::{
     Clock,
     token::{Signer, USER_TOKEN_TYPE, generate_keys, user_claims},
@@ -62,26 +62,14 @@ pub struct Memory {
     pub notified: f64,
 }
 
-/// The process of the gateway. It also ends when the benchmark fails.
-struct Gateway(Child);
-
-impl Drop for Gateway {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Gateway {
-    fn memory(&self) -> anyhow::Result<f64> {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", self.0.id()))?;
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-        let kibibytes: f64 = line
-            .and_then(|line| line.split_whitespace().next())
-            .context("the gateway has ended")?
-            .parse()?;
-        Ok(kibibytes * 1_024.0 / 1e6)
-    }
+fn resident_mb(gateway: &Process) -> anyhow::Result<f64> {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", gateway.id()))?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+    let kibibytes: f64 = line
+        .and_then(|line| line.split_whitespace().next())
+        .context("the gateway has ended")?
+        .parse()?;
+    Ok(kibibytes * 1_024.0 / 1e6)
 }
 
 pub async fn run(stack: &Stack) -> anyhow::Result<Memory> {
@@ -90,8 +78,8 @@ pub async fn run(stack: &Stack) -> anyhow::Result<Memory> {
     let signer = Signer::from_pem(&private)?;
     let port = ReservedPort::reserve();
     let gateway = start_gateway(stack, &port, &others, &public)?;
-    until_ready(&port).await?;
-    let idle = gateway.memory()?;
+    until_ready(&gateway, &port).await?;
+    let idle = resident_mb(&gateway)?;
 
     let received = Arc::new(AtomicUsize::new(0));
     let now_s = Clock::system().now().timestamp();
@@ -124,7 +112,7 @@ pub async fn run(stack: &Stack) -> anyhow::Result<Memory> {
         ensure!(Instant::now() < until, "only {listening} sessions listen");
         sleep(Duration::from_millis(100)).await;
     }
-    let open = gateway.memory()?;
+    let open = resident_mb(&gateway)?;
 
     let now = Clock::system().now();
     for first in (0..SESSIONS).step_by(PUBLISHED_AT_ONCE as usize) {
@@ -143,7 +131,7 @@ pub async fn run(stack: &Stack) -> anyhow::Result<Memory> {
     Ok(Memory {
         idle,
         open,
-        notified: gateway.memory()?,
+        notified: resident_mb(&gateway)?,
     })
 }
 
@@ -199,54 +187,23 @@ fn start_gateway(
     port: &ReservedPort,
     others: &str,
     public_key: &str,
-) -> anyhow::Result<Gateway> {
-    let folder = stack.server.folder();
-    let key = folder.join("user.pem");
-    let toml = folder.join("gateway.toml");
-    std::fs::write(&key, public_key)?;
+) -> anyhow::Result<Process> {
     let peers: String = ["trip", "pricing", "location", "dispatch", "payment"]
         .map(|peer| format!("{peer} = {others:?}\n"))
         .concat();
-    let text = format!(
-        "[http]\nlisten = \"{}\"\n[auth]\npublic_key_file = {key:?}\n\
-         [peers]\n{peers}notification = {:?}\n[kafka]\nbrokers = {:?}\n",
-        port.addr(),
+    let sections = format!(
+        "[peers]\n{peers}notification = {:?}\n[kafka]\nbrokers = {:?}\n",
         stack.endpoint,
-        stack.broker.brokers(),
+        stack.broker.brokers()
     );
-    std::fs::write(&toml, text)?;
-    let exe = std::env::current_exe()?;
-    let binary = exe
-        .parent()
-        .and_then(|deps| deps.parent())
-        .context("the folder of the binaries")?
-        .join("hexcab-gateway");
-    ensure!(
-        binary.is_file(),
-        "{} is missing: use ./dev bench notification",
-        binary.display()
-    );
-    let log = std::fs::File::create(folder.join("gateway.log"))?;
-    let gateway = Command::new(binary)
-        .arg("--config")
-        .arg(&toml)
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(log)
-        .spawn()
-        .context("cannot start hexcab-gateway")?;
-    Ok(Gateway(gateway))
+    Process::start_gateway(&stack.server, port.addr(), public_key, &sections)
 }
 
-async fn until_ready(port: &ReservedPort) -> anyhow::Result<()> {
-    let until = Instant::now() + TIMEOUT;
+async fn until_ready(gateway: &Process, port: &ReservedPort) -> anyhow::Result<()> {
     let url = format!("http://{}/readyz", port.addr());
-    while !reqwest::get(&url)
-        .await
-        .is_ok_and(|answer| answer.status().is_success())
-    {
-        ensure!(Instant::now() < until, "the gateway did not start");
-        sleep(Duration::from_millis(50)).await;
-    }
-    Ok(())
+    let is_ready = async || {
+        let answer = reqwest::get(&url).await;
+        answer.is_ok_and(|answer| answer.status().is_success())
+    };
+    gateway.wait_until(TIMEOUT, is_ready).await
 }

@@ -90,12 +90,8 @@ impl Stack {
         Ok(())
     }
 
-    pub fn url(&self, database: &str) -> String {
-        self.server.url(database)
-    }
-
     pub fn notification_url(&self) -> String {
-        self.url(DATABASE_NAME)
+        self.server.url(DATABASE_NAME)
     }
 
     pub fn tasks(&self) -> &Tasks {

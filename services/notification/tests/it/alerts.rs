@@ -95,20 +95,10 @@ impl TestService {
 /// Waits until the text message and the delivery to the webhook are due again within 6 s. The
 /// leases of running attempts are longer.
 async fn wait_for_retries(service: &TestService) {
-    let pg = service.db.connect().await;
     let soon = service.clock.now() + Duration::from_secs(6);
-    eventually(async || {
-        let planned: (i64, i64) = sqlx::query_as(
-            "SELECT (SELECT count(*) FROM alert_notices WHERE due_time < $1), \
-             (SELECT count(*) FROM deliveries WHERE next_attempt_time < $1)",
-        )
-        .bind(soon)
-        .fetch_one(pg.pool())
-        .await
-        .unwrap();
-        (planned == (1, 1)).then_some(())
-    })
-    .await;
+    let query = "SELECT (SELECT count(*) FROM alert_notices WHERE due_time < $1), \
+             (SELECT count(*) FROM deliveries WHERE next_attempt_time < $1)";
+    service.wait_for_row(query, soon, (1_i64, 1_i64)).await;
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hexcab_chassis::{Secret, Tasks};
+use hexcab_chassis::{Secret, Tasks, client::Channel};
 use hexcab_notification::{
     config::{Config, KeepConfig},
     domain::user::User,
@@ -13,7 +13,7 @@ use hexcab_proto::{
     convert::to_timestamp,
     notification::v1::{
         Line, ListLinesRequest, ListLinesResponse, ListWrittenLinesRequest, MessageKind, Sentence,
-        StartCallRequest, WriteLineRequest,
+        StartCallRequest, WriteLineRequest, conversation_service_client::ConversationServiceClient,
     },
     trip::v1::{Passenger, State, Trip, TripExchanged, trip_event::Event},
 };
@@ -70,6 +70,10 @@ impl Scene {
         }
     }
 
+    fn client(&self) -> ConversationServiceClient<Channel> {
+        self.service.conversations.clone()
+    }
+
     fn change_trip(&self, change: impl FnOnce(&mut Trip)) -> Trip {
         let trip = &mut self.known.lock().rides[0];
         change(trip);
@@ -98,12 +102,7 @@ impl Scene {
     }
 
     async fn write(&self, request: WriteLineRequest) -> Result<Line, Status> {
-        let written = self
-            .service
-            .conversations
-            .clone()
-            .write_line(request)
-            .await?;
+        let written = self.client().write_line(request).await?;
         Ok(written.into_inner().line.unwrap())
     }
 
@@ -112,12 +111,7 @@ impl Scene {
             trip: self.ride.trip.clone(),
             reader: reader.to_owned(),
         };
-        let listed = self
-            .service
-            .conversations
-            .clone()
-            .list_lines(request)
-            .await?;
+        let listed = self.client().list_lines(request).await?;
         Ok(listed.into_inner())
     }
 
@@ -128,7 +122,7 @@ impl Scene {
             page_size: 1,
             page_token: String::new(),
         };
-        let mut client = self.service.conversations.clone();
+        let mut client = self.client();
         let mut texts = Vec::new();
         loop {
             let page = client
@@ -150,12 +144,7 @@ impl Scene {
             request_id: id.to_owned(),
             caller: caller.to_owned(),
         };
-        let started = self
-            .service
-            .conversations
-            .clone()
-            .start_call(request)
-            .await?;
+        let started = self.client().start_call(request).await?;
         Ok(started.into_inner().phone)
     }
 }

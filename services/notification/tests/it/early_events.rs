@@ -28,17 +28,6 @@ fn receipt() -> payment_event::Event {
     })
 }
 
-/// Waits until this many events are stored because they are early.
-async fn wait_for_early(service: &TestService, many: i64) {
-    let pg = service.db.connect().await;
-    eventually(async || {
-        let stored = sqlx::query_scalar("SELECT count(*) FROM early_events");
-        let stored: i64 = stored.fetch_one(pg.pool()).await.unwrap();
-        (stored == many).then_some(())
-    })
-    .await;
-}
-
 #[tokio::test]
 async fn messages_about_a_payment_follow_the_end_of_the_ride_in_their_order() {
     let mut service = TestService::with(|config, _| {
@@ -54,7 +43,7 @@ async fn messages_about_a_payment_follow_the_end_of_the_ride_in_their_order() {
         .await;
     // This event does not name the event of the trip.
     service.publish_payment(&ride, receipt()).await;
-    wait_for_early(&service, 2).await;
+    service.wait_for_rows("early_events", 2).await;
     // Other riders do not wait.
     service.publish_payment(&other, receipt()).await;
     service.wait_for(&other.rider, 1).await;
@@ -68,13 +57,13 @@ async fn messages_about_a_payment_follow_the_end_of_the_ride_in_their_order() {
         .publish(&after, Event::Started(TripStarted::default()))
         .await;
     service.wait_for(&ride.rider, 2).await;
-    wait_for_early(&service, 2).await;
+    service.wait_for_rows("early_events", 2).await;
     service
         .publish_as(end, &after, Event::Completed(TripCompleted::default()))
         .await;
     // The end of the ride is recorded now, so this one does not wait.
     service.wait_for(&ride.rider, 5).await;
-    wait_for_early(&service, 0).await;
+    service.wait_for_rows("early_events", 0).await;
     service
         .publish_payment_after(after_end(), &ride, receipt())
         .await;
@@ -100,9 +89,9 @@ async fn a_message_is_sent_although_the_event_of_its_trip_is_lost_or_forgotten()
     service
         .publish_payment_after(event.uuid().to_string(), &lost, receipt())
         .await;
-    wait_for_early(&service, 1).await;
+    service.wait_for_rows("early_events", 1).await;
     service.pass(599);
-    wait_for_early(&service, 1).await;
+    service.wait_for_rows("early_events", 1).await;
     eventually(async || {
         service.pass(30);
         let messages = service.list(&lost.rider, 0).await.messages;
@@ -129,9 +118,9 @@ async fn a_message_waits_only_a_minute_for_a_trip_from_before_the_first_start() 
     let ride = Ride::new();
     let event = "01900000-0000-7000-8000-000000000000".to_owned();
     service.publish_payment_after(event, &ride, receipt()).await;
-    wait_for_early(&service, 1).await;
+    service.wait_for_rows("early_events", 1).await;
     service.pass(59);
-    wait_for_early(&service, 1).await;
+    service.wait_for_rows("early_events", 1).await;
     service.pass(31);
     service.wait_for(&ride.rider, 1).await;
 }

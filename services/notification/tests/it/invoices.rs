@@ -8,7 +8,7 @@ use hexcab_proto::{
     notification::v1::AlertKind,
     payment::v1::{Invoice, InvoiceKind, InvoiceMailRequested, payment_event::Event},
 };
-use hexcab_testkit::{SmtpAnswer, SmtpServer, eventually};
+use hexcab_testkit::{SmtpAnswer, SmtpServer};
 use hexcab_types::EventId;
 use parking_lot::Mutex;
 
@@ -51,19 +51,11 @@ async fn request(service: &TestService, id: EventId, reminder: i32) {
 
 /// Waits until this many e-mails are left, each for an attempt within 5 s. A lease is longer.
 async fn waiting(service: &TestService, expected: i64) {
-    let pg = service.db.connect().await;
     let soon = service.clock.now() + Duration::from_secs(5);
-    eventually(async || {
-        let counted: (i64, i64) = sqlx::query_as(
-            "SELECT count(*), count(*) FILTER (WHERE attempts > 0 AND due_time < $1) FROM invoice_mails",
-        )
-        .bind(soon)
-        .fetch_one(pg.pool())
-        .await
-        .unwrap();
-        (counted == (expected, expected)).then_some(())
-    })
-    .await;
+    let query = "SELECT count(*), count(*) FILTER (WHERE attempts > 0 AND due_time < $1) FROM invoice_mails";
+    service
+        .wait_for_row(query, soon, (expected, expected))
+        .await;
 }
 
 #[tokio::test]

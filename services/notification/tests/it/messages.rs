@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use hexcab_bus::topic;
 use hexcab_chassis::Clock;
 use hexcab_notification::{
     config::KeepConfig,
@@ -22,7 +21,6 @@ use hexcab_proto::{
 };
 use hexcab_testkit::{TestDb, eventually};
 use hexcab_types::{Timestamp, TripId};
-use prost::Message as _;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Code;
@@ -95,10 +93,7 @@ async fn a_ride_is_in_both_logs_in_order() {
         event: Some(identity_event::Event::AccountErased(AccountErased {})),
         ..IdentityEvent::default()
     };
-    let kind = "hexcab.identity.v1.AccountErased".to_owned();
-    service
-        .publish_to(topic::IDENTITY, kind, &ride.rider, erased.encode_to_vec())
-        .await;
+    service.publish_identity("AccountErased", erased).await;
     eventually(async || {
         let left = service.list(&ride.rider, 0).await;
         (left.messages.is_empty() && left.last_seq == 4).then_some(())

@@ -9,7 +9,6 @@ use hexcab_proto::{
     },
 };
 use hexcab_testkit::{SmtpAnswer, SmtpServer, eventually};
-use prost::Message as _;
 use tonic::Code;
 
 use crate::{
@@ -169,10 +168,7 @@ async fn nobody_signs_up_somebody_elses_address() {
         event: Some(identity_event::Event::AccountErased(AccountErased {})),
         ..IdentityEvent::default()
     };
-    let kind = "hexcab.identity.v1.AccountErased".to_owned();
-    let topic = hexcab_bus::topic::IDENTITY;
-    let payload = erased.encode_to_vec();
-    service.publish_to(topic, kind, &rider, payload).await;
+    service.publish_identity("AccountErased", erased).await;
     eventually(async || {
         let left = read(&service, &rider).await.preferences.unwrap();
         left.email.is_empty().then_some(())

@@ -13,7 +13,6 @@ use base64::{
     Engine as _,
     engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD},
 };
-use hexcab_bus::topic;
 use hexcab_chassis::{Clock, Secret};
 use hexcab_notification::{
     config::Config,
@@ -33,7 +32,6 @@ use hexcab_proto::{
 };
 use hexcab_testkit::{TestDb, eventually};
 use hexcab_types::Timestamp;
-use prost::Message as _;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -83,21 +81,23 @@ async fn devices(service: &TestService, user: &str) -> Vec<Device> {
     listed.unwrap().into_inner().devices
 }
 
+async fn wait_for_devices(service: &TestService, user: &str, expected: &[Device]) {
+    eventually(async || (devices(service, user).await == expected).then_some(())).await;
+}
+
+/// Lets the receiver answer the next request as the token endpoint of FCM does.
+fn grant_access_token(service: &TestService) {
+    let token = json!({"access_token": "ya29", "expires_in": 3_600});
+    service.receiver.answer(200, None, token);
+}
+
 /// Waits until the only notification has a time for its next attempt in place of the lease of the
 /// attempt that began at this time. If the clock moved earlier, the lease could end, and the
 /// notification would be sent twice.
 async fn wait_for_retry(service: &TestService, began: Timestamp) {
-    let pg = service.db.connect().await;
     let lease_end = began + Duration::from_secs(5);
-    eventually(async || {
-        let planned: i64 = sqlx::query_scalar("SELECT count(*) FROM pushes WHERE due_time <> $1")
-            .bind(lease_end)
-            .fetch_one(pg.pool())
-            .await
-            .unwrap();
-        (planned == 1).then_some(())
-    })
-    .await;
+    let query = "SELECT count(*) FROM pushes WHERE due_time <> $1";
+    service.wait_for_row(query, lease_end, (1_i64,)).await;
 }
 
 fn claims(token: &str) -> Value {
@@ -152,15 +152,8 @@ async fn a_lost_phone_gets_nothing_after_an_operator_has_changed_the_number() {
     // The driver signs in again in the browser that they still have.
     let new = add(&service, &owner, kept).await.unwrap();
     assert_eq!(devices(&service, &owner).await.len(), 2);
-    let kind = "hexcab.identity.v1.PhoneChanged".to_owned();
-    service
-        .publish_to(topic::IDENTITY, kind, &owner, changed.encode_to_vec())
-        .await;
-    eventually(async || {
-        let left = devices(&service, &owner).await;
-        (left == std::slice::from_ref(&new)).then_some(())
-    })
-    .await;
+    service.publish_identity("PhoneChanged", changed).await;
+    wait_for_devices(&service, &owner, &[new]).await;
 }
 
 #[tokio::test]
@@ -223,13 +216,7 @@ async fn a_browser_without_a_session_is_notified_about_an_offer() {
         .await;
     let withdrawn = service.receiver.request(3).await;
     assert_eq!(withdrawn.header("topic"), sent.header("topic"));
-    eventually(async || {
-        devices(&service, &ride.driver)
-            .await
-            .is_empty()
-            .then_some(())
-    })
-    .await;
+    wait_for_devices(&service, &ride.driver, &[]).await;
 
     let invalid = Address::WebPush(WebPushAddress {
         endpoint: service.receiver.url.clone(),
@@ -303,15 +290,7 @@ async fn a_device_is_silent_while_its_user_has_a_session_or_has_answered() {
     assert!(service.receiver.requests().is_empty());
     service.pass(2);
     service.receiver.request(1).await;
-    let pg = service.db.connect().await;
-    eventually(async || {
-        let left: i64 = sqlx::query_scalar("SELECT count(*) FROM pushes")
-            .fetch_one(pg.pool())
-            .await
-            .unwrap();
-        (left == 0).then_some(())
-    })
-    .await;
+    service.wait_for_rows("pushes", 0).await;
     assert_eq!(service.receiver.requests().len(), 1);
 }
 
@@ -343,11 +322,7 @@ async fn apps_are_notified_through_fcm_and_apns() {
     let iphone = Ride::new();
     let token = || Address::FcmToken("android-1".to_owned());
     add(&service, &android.driver, token()).await.unwrap();
-    service.receiver.answer(
-        200,
-        None,
-        json!({"access_token": "ya29", "expires_in": 3_600}),
-    );
+    grant_access_token(&service);
     service.receiver.answer(503, None, Value::Null);
     service.offer(&android).await;
     service.receiver.request(2).await;
@@ -365,21 +340,10 @@ async fn apps_are_notified_through_fcm_and_apns() {
     assert_eq!(message["android"]["priority"], "HIGH");
     // Firebase would delay the offers of a busy driver.
     assert_eq!(message["android"]["collapse_key"], Value::Null);
-    eventually(async || {
-        devices(&service, &android.driver)
-            .await
-            .is_empty()
-            .then_some(())
-    })
-    .await;
+    wait_for_devices(&service, &android.driver, &[]).await;
 
-    add(
-        &service,
-        &iphone.driver,
-        Address::ApnsToken("00FF".to_owned()),
-    )
-    .await
-    .unwrap();
+    let address = Address::ApnsToken("00FF".to_owned());
+    add(&service, &iphone.driver, address).await.unwrap();
     service
         .receiver
         .answer(410, None, json!({"reason": "Unregistered"}));
@@ -397,13 +361,7 @@ async fn apps_are_notified_through_fcm_and_apns() {
             .unwrap(),
     );
     assert_eq!(claims["iss"], "TEAM123456");
-    eventually(async || {
-        devices(&service, &iphone.driver)
-            .await
-            .is_empty()
-            .then_some(())
-    })
-    .await;
+    wait_for_devices(&service, &iphone.driver, &[]).await;
 }
 
 /// A key file of the test project, or the URL of Apple's sandbox, must not remove the phones of all
@@ -411,19 +369,11 @@ async fn apps_are_notified_through_fcm_and_apns() {
 #[tokio::test]
 async fn a_device_of_another_app_is_removed_only_after_a_month() {
     let service = TestService::with(with_apps).await;
-    let token = json!({"access_token": "ya29", "expires_in": 3_600});
-    service.receiver.answer(200, None, token);
+    grant_access_token(&service);
     let mismatch = json!({"error": {"details": [{"errorCode": "SENDER_ID_MISMATCH"}]}});
     let bad_token = json!({"reason": "BadDeviceToken"});
     let pg = service.db.connect().await;
-    let handled = async || {
-        eventually(async || {
-            let left = sqlx::query_scalar("SELECT count(*) FROM pushes");
-            let left: i64 = left.fetch_one(pg.pool()).await.unwrap();
-            (left == 0).then_some(())
-        })
-        .await;
-    };
+
     // The request for the access token is the first one.
     let mut requests = 1;
     for (address, status, refusal) in [
@@ -444,7 +394,7 @@ async fn a_device_of_another_app_is_removed_only_after_a_month() {
             service.offer(&ride).await;
             requests += 1;
             service.receiver.request(requests).await;
-            handled().await;
+            service.wait_for_rows("pushes", 0).await;
             assert_eq!(devices(&service, &ride.driver).await.len(), left);
             sqlx::query(
                 "UPDATE devices SET other_app_since = other_app_since - make_interval(days => $1)",
@@ -478,8 +428,7 @@ async fn every_push_service_gets_a_notification_until_it_accepts_it() {
         let is_android = matches!(address, Address::FcmToken(_));
         if is_android {
             // The service gets an access token before the first notification.
-            let token = json!({"access_token": "ya29", "expires_in": 3_600});
-            service.receiver.answer(200, None, token);
+            grant_access_token(&service);
         }
         service.receiver.answer(429, Some(3), Value::Null);
         service.receiver.answer(500, None, Value::Null);
@@ -500,13 +449,7 @@ async fn every_push_service_gets_a_notification_until_it_accepts_it() {
         tags.push(tag(&service.receiver.request(requests + 1).await));
         tags.dedup();
         assert_eq!(tags.len(), 1, "{tags:?}");
-        let pg = service.db.connect().await;
-        eventually(async || {
-            let left = sqlx::query_scalar("SELECT count(*) FROM pushes");
-            let left: i64 = left.fetch_one(pg.pool()).await.unwrap();
-            (left == 0).then_some(())
-        })
-        .await;
+        service.wait_for_rows("pushes", 0).await;
     }
 }
 
@@ -533,10 +476,7 @@ async fn a_phone_gets_nothing_after_it_was_signed_out() {
             occur_time: Some(to_timestamp(service.clock.now())),
             event: Some(AccountEvent::SessionsEnded(SessionsEnded { sessions, all })),
         };
-        let kind = "hexcab.identity.v1.SessionsEnded".to_owned();
-        service
-            .publish_to(topic::IDENTITY, kind, &owner, ended.encode_to_vec())
-            .await;
-        eventually(async || (devices(&service, &owner).await == left).then_some(())).await;
+        service.publish_identity("SessionsEnded", ended).await;
+        wait_for_devices(&service, &owner, left).await;
     }
 }

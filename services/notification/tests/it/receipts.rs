@@ -137,14 +137,7 @@ async fn a_receipt_goes_to_the_confirmed_address_once() {
     ] {
         assert!(text.contains(part), "{part}: {text}");
     }
-    eventually(async || {
-        let left: i64 = sqlx::query_scalar("SELECT count(*) FROM notices")
-            .fetch_one(pg.pool())
-            .await
-            .unwrap();
-        (left == 0).then_some(())
-    })
-    .await;
+    service.wait_for_rows("notices", 0).await;
     assert_eq!(server.received().len(), 2);
 }
 

@@ -15,6 +15,7 @@ use hexcab_notification::{
 };
 use hexcab_proto::{
     convert::to_timestamp,
+    identity::v1::IdentityEvent,
     notification::v1::{
         ListMessagesRequest, ListMessagesResponse, Message,
         alert_service_client::AlertServiceClient,
@@ -28,8 +29,9 @@ use hexcab_proto::{
     trip::v1::{Offer, OfferMade, Trip, TripEvent, trip_event::Event},
 };
 use hexcab_testkit::{Broker, TEST_TIMEOUT, TestDb, eventually};
-use hexcab_types::{DriverId, EventId, RiderId, TripId};
+use hexcab_types::{DriverId, EventId, RiderId, Timestamp, TripId};
 use prost::Message as _;
+use sqlx::{AssertSqlSafe, FromRow, postgres::PgRow};
 use tonic::{Code, Status};
 use uuid::Uuid;
 
@@ -180,6 +182,14 @@ impl TestService {
         }
     }
 
+    /// Publishes an event of identity. `kind` is the name of its message.
+    pub async fn publish_identity(&self, kind: &str, event: IdentityEvent) {
+        let kind = format!("hexcab.identity.v1.{kind}");
+        let payload = event.encode_to_vec();
+        self.publish_to(topic::IDENTITY, kind, &event.account, payload)
+            .await;
+    }
+
     /// Publishes an event as the payment service does, but without the event of the trip that it
     /// follows.
     pub async fn publish_payment(&self, ride: &Ride, event: payment_event::Event) {
@@ -243,6 +253,31 @@ impl TestService {
         };
         let response = self.messages.clone().list_messages(request).await;
         response.unwrap().into_inner()
+    }
+
+    /// Waits until a table has this many rows.
+    pub async fn wait_for_rows(&self, table: &str, many: i64) {
+        let pg = self.db.connect().await;
+        eventually(async || {
+            let count = sqlx::query_scalar(AssertSqlSafe(format!("SELECT count(*) FROM {table}")));
+            let count: i64 = count.fetch_one(pg.pool()).await.unwrap();
+            (count == many).then_some(())
+        })
+        .await;
+    }
+
+    /// Waits until a query, which gets `time` as `$1`, returns this row.
+    pub async fn wait_for_row<R>(&self, query: &'static str, time: Timestamp, expected: R)
+    where
+        R: for<'r> FromRow<'r, PgRow> + PartialEq + Send + Unpin,
+    {
+        let pg = self.db.connect().await;
+        eventually(async || {
+            let query = sqlx::query_as(query).bind(time);
+            let row: R = query.fetch_one(pg.pool()).await.unwrap();
+            (row == expected).then_some(())
+        })
+        .await;
     }
 
     pub async fn wait_for(&self, user: &str, many: usize) -> Vec<Message> {

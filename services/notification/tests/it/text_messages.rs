@@ -57,19 +57,12 @@ async fn arrive(service: &TestService, ride: &Ride) {
 /// Waits until this many messages wait for another attempt, or for their first one. The leases of
 /// running attempts are longer.
 pub async fn waiting(service: &TestService, expected: i64) {
-    let pg = service.db.connect().await;
     let soon = service.clock.now() + Duration::from_secs(15);
-    eventually(async || {
-        let counted: (i64, i64) = sqlx::query_as(
-            "SELECT count(*), count(*) FILTER (WHERE due_time < $1) FROM notices WHERE channel = 'SMS'",
-        )
-        .bind(soon)
-        .fetch_one(pg.pool())
-        .await
-        .unwrap();
-        (counted == (expected, expected)).then_some(())
-    })
-    .await;
+    let query =
+        "SELECT count(*), count(*) FILTER (WHERE due_time < $1) FROM notices WHERE channel = 'SMS'";
+    service
+        .wait_for_row(query, soon, (expected, expected))
+        .await;
 }
 
 /// The fields of a form, decoded by the same rules as the URL of a request.
@@ -238,17 +231,9 @@ async fn a_rider_who_is_reached_otherwise_gets_no_text_message() {
     service.receiver.request(4).await;
     waiting(&service, 1).await;
     // The answer of the push service must be recorded before the time passes.
-    let pg = service.db.connect().await;
     let later = service.clock.now() + Duration::from_secs(300);
-    eventually(async || {
-        let waiting: i64 = sqlx::query_scalar("SELECT count(*) FROM pushes WHERE due_time > $1")
-            .bind(later)
-            .fetch_one(pg.pool())
-            .await
-            .unwrap();
-        (waiting == 2).then_some(())
-    })
-    .await;
+    let query = "SELECT count(*) FROM pushes WHERE due_time > $1";
+    service.wait_for_row(query, later, (2_i64,)).await;
     service.pass(11);
     let sent = service.receiver.request(5).await;
     assert_eq!(sent.path, "/Messages.json");

@@ -33,20 +33,14 @@ fn main() -> anyhow::Result<()> {
 async fn run(options: Options) -> anyhow::Result<()> {
     let stack = stack::Stack::start().await?;
     pgbench::prepare(&stack).await?;
-    let mut rounds = Vec::new();
-    for round in 1..=options.rounds {
-        eprintln!("round {round} of {}", options.rounds);
-        let figures = report::Figures {
+    let measure = async || {
+        Ok(report::Figures {
             written: pgbench::run(&stack, options.seconds).await?,
             worked_off: load::run(&stack, options.seconds).await?,
-        };
-        eprintln!("  {figures}");
-        rounds.push(figures);
-    }
+        })
+    };
+    let rounds = options.repeat(measure).await?;
     let table = report::table(&stack, &rounds).await?;
-    println!("{table}");
-    if options.write {
-        hexcab_bench::write("payment", &table)?;
-    }
+    options.publish("payment", &table)?;
     stack.stop().await
 }

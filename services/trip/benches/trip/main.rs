@@ -24,7 +24,7 @@ mod trips;
 
 use hexcab_bench::Options;
 
-use report::{Figures, Report};
+use report::Figures;
 use stack::Stack;
 
 const CLIENTS: usize = 32;
@@ -51,32 +51,23 @@ async fn run(options: Options) -> anyhow::Result<()> {
     let a_turn =
         |rate: f64| ((rate * options.seconds as f64 / STEPS as f64) as usize).max(TRIAL_TRIPS);
 
-    let mut report = Report::default();
     let mut ours = a_turn(trial.per_second);
     let mut theirs = a_turn(trial.per_second * 1.4);
-    for round in 1..=options.rounds {
-        eprintln!(
-            "round {round} of {}: pgbench, one round trip",
-            options.rounds
-        );
+    let measure = async || {
+        eprintln!("  pgbench, one round trip …");
         let one = trips::prepare(&stack, theirs).await?;
         let one = pgbench::one_round_trip(&stack, &captured, &one).await?;
-        eprintln!("round {round} of {}: the service", options.rounds);
+        eprintln!("  the service …");
         let service = trips::prepare(&stack, ours).await?;
         let service = load::run_trips(&stack, &service).await?;
-        eprintln!(
-            "round {round} of {}: pgbench, six round trips",
-            options.rounds
-        );
+        eprintln!("  pgbench, six round trips …");
         let six = trips::prepare(&stack, ours).await?;
         let six = pgbench::six_round_trips(&stack, &captured, &six).await?;
         (ours, theirs) = (a_turn(service.per_second), a_turn(one.per_second));
-        report.round(Figures { one, service, six });
-    }
-    let table = report.table(&stack).await?;
-    println!("{table}");
-    if options.write {
-        hexcab_bench::write("trip", &table)?;
-    }
+        Ok(Figures { one, service, six })
+    };
+    let rounds = options.repeat(measure).await?;
+    let table = report::table(&stack, &rounds).await?;
+    options.publish("trip", &table)?;
     stack.stop().await
 }

@@ -1,6 +1,9 @@
 //! Formats the medians of all rounds as a table.
 
-use std::{fmt::Write as _, time::Duration};
+use std::{
+    fmt::{self, Write as _},
+    time::Duration,
+};
 
 use hexcab_bench::{machine, median, ratio_spread, used, used_with_children};
 
@@ -48,79 +51,71 @@ pub struct Figures {
     pub six: PgbenchResult,
 }
 
-#[derive(Default)]
-pub struct Report {
-    rounds: Vec<Figures>,
+impl fmt::Display for Figures {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "one round trip {:.0}/s, the service {:.0}/s ({:.2}, p99 {:.1} ms), six {:.0}/s",
+            self.one.per_second,
+            self.service.per_second,
+            self.service.per_second / self.one.per_second,
+            ms(self.service.p99),
+            self.six.per_second,
+        )
+    }
 }
 
-impl Report {
-    pub fn round(&mut self, figures: Figures) {
-        eprintln!(
-            "  one round trip {:.0}/s, the service {:.0}/s ({:.2}, p99 {:.1} ms), six {:.0}/s",
-            figures.one.per_second,
-            figures.service.per_second,
-            figures.service.per_second / figures.one.per_second,
-            ms(figures.service.p99),
-            figures.six.per_second,
-        );
-        self.rounds.push(figures);
-    }
-
-    fn median(&self, of: impl Fn(&Figures) -> f64) -> f64 {
-        median(&self.rounds, of)
-    }
-
-    /// Formats the results, with a description of the machine.
-    pub async fn table(&self, stack: &Stack) -> anyhow::Result<String> {
-        let machine = machine(&stack.url()).await?;
-        let one = self.median(|round| round.one.per_second);
-        let six = self.median(|round| round.six.per_second);
-        let ours = self.median(|round| round.service.per_second);
-        let mut table = String::new();
-        writeln!(
-            table,
-            "{CLIENTS} clients, medians of {} rounds, {machine}. {}\n",
-            self.rounds.len(),
-            ratio_spread(&self.rounds, |round| round.service.per_second
-                / round.one.per_second),
-        )?;
-        writeln!(
-            table,
-            "| | transitions/s | ratio | mean or p50 | p95 | p99 | rolled back |"
-        )?;
-        writeln!(table, "|---|---:|---:|---:|---:|---:|---:|")?;
-        writeln!(
-            table,
-            "| pgbench, the same statement, one round trip | {one:.0} | 1.00 | {:.1} ms | | | {:.0} |",
-            self.median(|round| round.one.mean_ms),
-            self.median(|round| round.one.failed as f64),
-        )?;
-        writeln!(
-            table,
-            "| pgbench, the same work, six round trips | {six:.0} | {:.2} | {:.1} ms | | | {:.0} |",
-            six / one,
-            self.median(|round| round.six.mean_ms),
-            self.median(|round| round.six.failed as f64),
-        )?;
-        writeln!(
-            table,
-            "| **hexcab-trip over gRPC** | **{ours:.0}** | **{:.2}** | {:.1} ms | {:.1} ms | {:.1} ms | {:.0} |",
-            self.median(|round| round.service.per_second / round.one.per_second),
-            self.median(|round| ms(round.service.p50)),
-            self.median(|round| ms(round.service.p95)),
-            self.median(|round| ms(round.service.p99)),
-            self.median(|round| round.service.rolled_back as f64),
-        )?;
-        writeln!(
-            table,
-            "\nCPU time of a transition over gRPC: Postgres {:.0} µs, the service {:.0} µs (its relay included), \
-             the callers and the broker {:.0} µs. The ratio is the median of the rounds' own ratios.",
-            self.median(|round| round.service.cpu.postgres),
-            self.median(|round| round.service.cpu.service),
-            self.median(|round| round.service.cpu.client),
-        )?;
-        Ok(table)
-    }
+/// Formats the results, with a description of the machine.
+pub async fn table(stack: &Stack, rounds: &[Figures]) -> anyhow::Result<String> {
+    let machine = machine(&stack.url()).await?;
+    let one = median(rounds, |round| round.one.per_second);
+    let six = median(rounds, |round| round.six.per_second);
+    let ours = median(rounds, |round| round.service.per_second);
+    let mut table = String::new();
+    writeln!(
+        table,
+        "{CLIENTS} clients, medians of {} rounds, {machine}. {}\n",
+        rounds.len(),
+        ratio_spread(rounds, |round| round.service.per_second
+            / round.one.per_second),
+    )?;
+    writeln!(
+        table,
+        "| | transitions/s | ratio | mean or p50 | p95 | p99 | rolled back |"
+    )?;
+    writeln!(table, "|---|---:|---:|---:|---:|---:|---:|")?;
+    writeln!(
+        table,
+        "| pgbench, the same statement, one round trip | {one:.0} | 1.00 | {:.1} ms | | | {:.0} |",
+        median(rounds, |round| round.one.mean_ms),
+        median(rounds, |round| round.one.failed as f64),
+    )?;
+    writeln!(
+        table,
+        "| pgbench, the same work, six round trips | {six:.0} | {:.2} | {:.1} ms | | | {:.0} |",
+        six / one,
+        median(rounds, |round| round.six.mean_ms),
+        median(rounds, |round| round.six.failed as f64),
+    )?;
+    writeln!(
+        table,
+        "| **hexcab-trip over gRPC** | **{ours:.0}** | **{:.2}** | {:.1} ms | {:.1} ms | {:.1} ms | {:.0} |",
+        median(rounds, |round| round.service.per_second
+            / round.one.per_second),
+        median(rounds, |round| ms(round.service.p50)),
+        median(rounds, |round| ms(round.service.p95)),
+        median(rounds, |round| ms(round.service.p99)),
+        median(rounds, |round| round.service.rolled_back as f64),
+    )?;
+    writeln!(
+        table,
+        "\nCPU time of a transition over gRPC: Postgres {:.0} µs, the service {:.0} µs (its relay included), \
+         the callers and the broker {:.0} µs. The ratio is the median of the rounds' own ratios.",
+        median(rounds, |round| round.service.cpu.postgres),
+        median(rounds, |round| round.service.cpu.service),
+        median(rounds, |round| round.service.cpu.client),
+    )?;
+    Ok(table)
 }
 
 fn ms(duration: Duration) -> f64 {

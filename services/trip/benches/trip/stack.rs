@@ -4,12 +4,12 @@
 use std::{
     net::{Ipv4Addr, TcpListener},
     path::PathBuf,
-    process::{Child, Command, Stdio},
+    process::Command,
     time::Duration,
 };
 
-use anyhow::{Context as _, bail};
-use hexcab_bench::Server;
+use anyhow::Context as _;
+use hexcab_bench::{Process, Server};
 use hexcab_chassis::{
     client::{self, Channel},
     token::{Signer, generate_keys},
@@ -33,7 +33,7 @@ pub struct Stack {
     pub pricing: Signer,
     broker: Broker,
     public_key: String,
-    service: Option<(Child, u16)>,
+    service: Option<(Process, u16)>,
 }
 
 impl Stack {
@@ -57,64 +57,35 @@ impl Stack {
 
     /// Starts or restarts the service.
     pub async fn serve(&mut self) -> anyhow::Result<()> {
-        self.end_service();
+        self.service = None;
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?
             .local_addr()?
             .port();
         let key = self.server.folder().join("quote.pem");
-        let config = self.server.folder().join("trip.toml");
         std::fs::write(&key, &self.public_key)?;
-        std::fs::write(
-            &config,
-            format!(
-                "quote_public_key_file = {key:?}\n\
-                 trips_remembered = 200000\n\
-                 [server]\nlisten = \"127.0.0.1:{port}\"\n\
-                 [postgres]\nurl = {:?}\n\
-                 [kafka]\nbrokers = {:?}\n",
-                self.server.url(DATABASE),
-                self.broker.brokers(),
-            ),
-        )?;
-        let log = std::fs::File::create(self.server.folder().join("trip.log"))?;
-        let child = Command::new(env!("CARGO_BIN_EXE_hexcab-trip"))
-            .arg("--config")
-            .arg(&config)
-            .env("HEXCAB_SERVER__SERVICE_TOKEN", SERVICE_TOKEN)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(log)
-            .spawn()
-            .context("cannot start hexcab-trip")?;
-        self.service = Some((child, port));
-        let until = tokio::time::Instant::now() + START_TIMEOUT;
-        let mut client = self.clients()?.remove(0);
-        while client
-            .list_trips(ListTripsRequest::default())
-            .await
-            .is_err()
-        {
-            if tokio::time::Instant::now() > until {
-                bail!("the service did not come up: {}", self.log());
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        let config = format!(
+            "quote_public_key_file = {key:?}\n\
+             trips_remembered = 200000\n\
+             [server]\nlisten = \"127.0.0.1:{port}\"\n\
+             [postgres]\nurl = {:?}\n\
+             [kafka]\nbrokers = {:?}\n",
+            self.server.url(DATABASE),
+            self.broker.brokers(),
+        );
+        let mut command = Command::new(env!("CARGO_BIN_EXE_hexcab-trip"));
+        command.env("HEXCAB_SERVER__SERVICE_TOKEN", SERVICE_TOKEN);
+        let process = Process::start(&self.server, "trip", &mut command, &config)?;
+        let mut client = create_clients(port)?.remove(0);
+        let is_ready = async || client.list_trips(ListTripsRequest::default()).await.is_ok();
+        process.wait_until(START_TIMEOUT, is_ready).await?;
+        self.service = Some((process, port));
         Ok(())
     }
 
     /// Returns a client for each caller. The clients share a few connections.
     pub fn clients(&self) -> anyhow::Result<Vec<TripServiceClient<Channel>>> {
         let (_, port) = self.service.as_ref().context("nothing is served")?;
-        let config = client::ClientConfig {
-            timeout_ms: 10_000,
-            service_token: Some(hexcab_chassis::Secret::new(SERVICE_TOKEN)),
-        };
-        let channels = (0..CHANNELS)
-            .map(|_| client::channel(&format!("http://127.0.0.1:{port}"), &config))
-            .collect::<Result<Vec<_>, _>>()?;
-        Ok((0..CLIENTS)
-            .map(|n| TripServiceClient::new(channels[n % CHANNELS].clone()))
-            .collect())
+        create_clients(*port)
     }
 
     pub async fn connect(&self) -> anyhow::Result<PgConnection> {
@@ -126,27 +97,29 @@ impl Stack {
     }
 
     pub fn service_pid(&self) -> Option<u32> {
-        self.service.as_ref().map(|(child, _)| child.id())
+        self.service.as_ref().map(|(process, _)| process.id())
     }
 
     pub fn postgres_log(&self) -> PathBuf {
         self.server.postgres.dir().join("postgres.log")
     }
 
-    fn log(&self) -> String {
-        std::fs::read_to_string(self.server.folder().join("trip.log")).unwrap_or_default()
-    }
-
-    pub fn end_service(&mut self) {
-        if let Some((mut child, _)) = self.service.take() {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
-    }
-
     /// Stops everything and removes the folder.
     pub async fn stop(mut self) -> anyhow::Result<()> {
-        self.end_service();
+        self.service = None;
         self.server.stop().await
     }
+}
+
+fn create_clients(port: u16) -> anyhow::Result<Vec<TripServiceClient<Channel>>> {
+    let config = client::ClientConfig {
+        timeout_ms: 10_000,
+        service_token: Some(hexcab_chassis::Secret::new(SERVICE_TOKEN)),
+    };
+    let channels = (0..CHANNELS)
+        .map(|_| client::channel(&format!("http://127.0.0.1:{port}"), &config))
+        .collect::<Result<Vec<_>, _>>()?;
+    Ok((0..CLIENTS)
+        .map(|n| TripServiceClient::new(channels[n % CHANNELS].clone()))
+        .collect())
 }

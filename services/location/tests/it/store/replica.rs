@@ -7,11 +7,11 @@ use std::{
 
 use hexcab_chassis::Clock;
 use hexcab_location::store::StoreConfig;
-use hexcab_proto::location::v1::{CountCellsRequest, DriverStatus, Ping, ReportPingsRequest};
+use hexcab_proto::location::v1::{CountCellsRequest, DriverStatus, Ping};
 use hexcab_testkit::{ReservedPort, eventually};
 
 use super::north;
-use crate::service::{Client, connect, driver};
+use crate::service::{Client, batch, connect, driver};
 
 /// A replica. It is killed when the value is dropped.
 pub struct Replica {
@@ -81,11 +81,7 @@ impl Replica {
         let now_ms = Clock::system().now().timestamp_millis();
         let pings: Vec<Ping> = drivers.map(|number| ping(number, now_ms)).collect();
         for pings in pings.chunks(1_000) {
-            let request = ReportPingsRequest {
-                city: "sf".into(),
-                pings: pings.to_vec(),
-                feature_sets: Vec::new(),
-            };
+            let request = batch(pings.to_vec());
             let answer = self.client.clone().report_pings(request).await;
             assert_eq!(answer.unwrap().into_inner().rejected, []);
         }

@@ -58,13 +58,7 @@ impl SkewedReplica {
             max_age_ms,
             ..FindNearbyRequest::default()
         };
-        let mut client = self.service.client.clone();
-        client
-            .find_nearby(asked)
-            .await
-            .unwrap()
-            .into_inner()
-            .drivers
+        self.service.find(asked).await
     }
 
     /// Searches and compares the result with the reported pings.
