@@ -7,7 +7,6 @@ use hexcab_proto::{
     convert::to_timestamp,
     pricing::v1::{CreateQuoteRequest, Quote, Stop},
 };
-use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
 use uuid::Uuid;
 
 use crate::{
@@ -203,10 +202,7 @@ async fn a_quote_says_whether_it_changes_an_agreed_price() {
     for (order, first) in quoted.iter().filter(|(_, quote)| quote.is_price_agreed) {
         for (name, change) in CHANGES {
             let changed = edit(&mut service, order, first, change).await;
-            let claims: QuoteClaims = service
-                .verifier
-                .verify(QUOTE_TOKEN_TYPE, &changed.token)
-                .unwrap();
+            let claims = service.claims(&changed);
             let is_other_way = ["destination", "another stop"].contains(&name);
             assert_eq!(
                 (

@@ -8,9 +8,8 @@ use hexcab_proto::{
     convert::to_timestamp,
     pricing::v1::{CreateQuoteRequest, GetDrivenPriceRequest, GetPriceAtRequest, Quote, Stop},
 };
-use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
 
-use crate::test_service::{DROPOFF, PICKUP, TestService, quote_request, refusal};
+use crate::test_service::{DROPOFF, PICKUP, TestService, price, quote_request, refusal};
 
 /// The Mission district, south of the way from the pickup to the destination.
 const MISSION: LatLng = LatLng {
@@ -46,17 +45,6 @@ fn stop(point: LatLng, wait_s: i32) -> Stop {
         point: Some(point),
         wait_s,
     }
-}
-
-fn price(quote: &Quote) -> i64 {
-    quote.price.as_ref().unwrap().amount_minor
-}
-
-fn claims(service: &TestService, quote: &Quote) -> QuoteClaims {
-    service
-        .verifier
-        .verify(QUOTE_TOKEN_TYPE, &quote.token)
-        .unwrap()
 }
 
 /// Returns the quote after checking that the stored one is the same.
@@ -135,7 +123,7 @@ async fn stops_passengers_and_luggage_are_in_the_price_and_in_the_token() {
     assert_eq!(quote.trip_duration_s, passing.trip_duration_s + 600);
     assert_eq!(price(&quote), price(&passing) + 10 * 45 + 2 * 110 + 2 * 55);
     assert_eq!(quote.stops, request.stops);
-    let journey = claims(&service, &quote).journey;
+    let journey = service.claims(&quote).journey;
     assert_eq!((journey.passenger_count, journey.luggage_count), (3, 2));
     assert_eq!(journey.stops[0].wait_s, 600);
 
@@ -168,7 +156,7 @@ async fn an_open_order_costs_the_driven_way_by_the_tariffs_of_its_order() {
     );
     // The minimum fare and the booking fee.
     assert_eq!(price(&quote), 1_145);
-    let claims = claims(&service, &quote);
+    let claims = service.claims(&quote);
     assert!(claims.journey.has_no_destination && claims.meter.unwrap().is_by_way);
 
     service.manual_clock.advance(Duration::from_secs(7_200));
@@ -220,7 +208,7 @@ async fn another_destination_keeps_the_order_and_adds_the_way_so_far() {
         (open.pickup, open.pickup_time)
     );
     assert!(set.meter.is_none() && !set.has_no_destination);
-    assert_eq!(claims(&service, &set).replaces.unwrap().name(), open.name);
+    assert_eq!(service.claims(&set).replaces.unwrap().name(), open.name);
 
     let same = quote_twice(&mut service, instead_of(&set, DROPOFF, Some(MISSION))).await;
     assert_eq!(price(&same), price(&set));
@@ -347,7 +335,7 @@ async fn every_price_of_a_customers_ride_follows_their_terms() {
     let changed = quote_twice(&mut service, instead_of(&quote, PICKUP, Some(MISSION))).await;
     for quote in [&quote, &changed] {
         assert_eq!((price(quote), quote.customer.as_str()), (1_800, customer));
-        let claims = claims(&service, quote);
+        let claims = service.claims(quote);
         assert_eq!(claims.customer.unwrap().name(), customer);
         assert_eq!(claims.tax_rate.unwrap().0, 1_000);
     }

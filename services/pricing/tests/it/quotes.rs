@@ -16,7 +16,7 @@ use hexcab_testkit::eventually;
 use hexcab_types::{QUOTE_TOKEN_TYPE, QuoteClaims};
 use prost::Message as _;
 
-use crate::test_service::{Client, DROPOFF, TestService, quote_request, refusal};
+use crate::test_service::{Client, DROPOFF, TestService, price, quote_request, refusal};
 
 #[tokio::test]
 async fn a_city_without_recorded_rides_and_streets_has_prices() {
@@ -53,10 +53,7 @@ async fn the_signed_token_matches_the_quote() {
         ..quote_request()
     };
     let quote = service.quote(request.clone()).await.unwrap();
-    let claims: QuoteClaims = service
-        .verifier
-        .verify(QUOTE_TOKEN_TYPE, &quote.token)
-        .unwrap();
+    let claims = service.claims(&quote);
     assert_eq!(
         (claims.quote.name(), claims.rider.name()),
         (quote.name.clone(), request.rider.clone())
@@ -112,10 +109,7 @@ async fn a_quote_expires_after_120_seconds_of_the_citys_clock() {
     let mut service = TestService::start().await;
     service.manual_clock.advance(Duration::from_secs(1_000));
     let quote = service.quote(quote_request()).await.unwrap();
-    let claims: QuoteClaims = service
-        .verifier
-        .verify(QUOTE_TOKEN_TYPE, &quote.token)
-        .unwrap();
+    let claims = service.claims(&quote);
     assert_eq!(
         claims.expires_at,
         service.clock.now() + chrono::TimeDelta::seconds(120)
@@ -285,17 +279,13 @@ async fn many_riders_get_quotes_at_the_same_time() {
 #[tokio::test]
 async fn a_larger_vehicle_costs_more() {
     let mut service = TestService::start().await;
-    let price = |quote: hexcab_proto::pricing::v1::Quote| quote.price.unwrap().amount_minor;
-    let standard = price(service.quote(quote_request()).await.unwrap());
-    let xl = price(
-        service
-            .quote(CreateQuoteRequest {
-                product: "xl".into(),
-                ..quote_request()
-            })
-            .await
-            .unwrap(),
-    );
+
+    let standard = price(&service.quote(quote_request()).await.unwrap());
+    let request = CreateQuoteRequest {
+        product: "xl".into(),
+        ..quote_request()
+    };
+    let xl = price(&service.quote(request).await.unwrap());
     assert!(xl > standard, "{xl} {standard}");
 }
 

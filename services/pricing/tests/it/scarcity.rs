@@ -8,7 +8,7 @@ use hexcab_bus::topic;
 use hexcab_proto::{
     convert::to_timestamp,
     pricing::v1::{CreateQuoteRequest, GetPriceAtRequest},
-    trip::v1::{State, TripCancelled, trip_event::Event},
+    trip::v1::{State, TripCancelled, TripEvent, trip_event::Event},
 };
 use hexcab_testkit::eventually;
 use prost::Message as _;
@@ -20,6 +20,12 @@ use crate::{
     test_service::{PICKUP, TestService, quote_request, trip_requested},
 };
 
+async fn publish(service: &TestService, event: TripEvent) {
+    let kind = "hexcab.trip.v1.TripEvent";
+    let payload = event.encode_to_vec();
+    service.publish(topic::TRIP, kind, payload).await;
+}
+
 /// Publishes an event for each of five trips, and waits until the service has them.
 pub async fn set_trips(service: &TestService, state: State) {
     let now = service.clock.now();
@@ -29,13 +35,7 @@ pub async fn set_trips(service: &TestService, state: State) {
         if state == State::Cancelled {
             event.event = Some(Event::Cancelled(TripCancelled::default()));
         }
-        service
-            .publish(
-                topic::TRIP,
-                "hexcab.trip.v1.TripEvent",
-                event.encode_to_vec(),
-            )
-            .await;
+        publish(service, event).await;
     }
     let expected: i64 = if state == State::Requested { 5 } else { 0 };
     let pg = service.db.connect().await;
@@ -99,11 +99,7 @@ async fn events_that_arrive_together_count_in_their_order() {
         after.set_state(state);
         after.exchange_limit_time = (state == State::EnRoute).then(|| to_timestamp(now));
         event.event = Some(kind);
-        service.publish(
-            topic::TRIP,
-            "hexcab.trip.v1.TripEvent",
-            event.encode_to_vec(),
-        )
+        publish(&service, event)
     };
     let requested = |trip| event(trip, State::Requested, Event::Requested(Default::default()));
     let accepted = |trip| {
@@ -150,13 +146,7 @@ async fn a_rider_who_needs_a_special_vehicle_does_not_count_as_waiting() {
     let trip = event.after.as_mut().unwrap();
     trip.set_state(State::Requested);
     trip.needs = vec!["wheelchair".to_owned()];
-    service
-        .publish(
-            topic::TRIP,
-            "hexcab.trip.v1.TripEvent",
-            event.encode_to_vec(),
-        )
-        .await;
+    publish(&service, event).await;
     set_trips(&service, State::Requested).await;
     let pg = service.db.connect().await;
     let stored: Vec<Uuid> = sqlx::query_scalar("SELECT trip_id FROM waiting_trips ORDER BY 1")

@@ -10,7 +10,7 @@ use hexcab_market::surge::Counts;
 use hexcab_pricing::{
     city_state::{Cities, CityRules, CityState, Supply},
     events,
-    store::{DATABASE, Store, SurgeRun},
+    store::{ComputedSurge, Store, SurgeRun},
     surge_task::SurgeTask,
 };
 use hexcab_proto::{
@@ -21,7 +21,7 @@ use hexcab_proto::{
     },
     trip::v1::{State, Trip, TripEvent, trip_event::Event},
 };
-use hexcab_testkit::{TestDb, eventually};
+use hexcab_testkit::eventually;
 use hexcab_types::{BasisPoints, Cell, CityId, QuoteId, Timestamp};
 use parking_lot::Mutex;
 use prost::Message as _;
@@ -30,7 +30,10 @@ use uuid::Uuid;
 
 use crate::{
     scarcity::{rush, set_trips},
-    test_service::{SUPPLY_FRESH, TestService, pickup_cell, quote_request, trip_requested},
+    test_service::{
+        SUPPLY_FRESH, TestService, migrated_database, pickup_cell, price, quote_request,
+        trip_requested,
+    },
 };
 
 /// The time between two surge computations.
@@ -64,6 +67,24 @@ async fn current_surge(service: &mut TestService) -> GetSurgeResponse {
     .await
 }
 
+/// Computes a snapshot in which the multiplier of every cell is 1.
+async fn compute_surge(store: &Store, city: &City, now: Timestamp) -> ComputedSurge {
+    let run = SurgeRun {
+        city: &city.id,
+        rules: &city.surge,
+        now,
+        id: Uuid::now_v7().into(),
+        pickup_times: None,
+    };
+    let computed = store.compute_surge(run, |snapshot, observed| {
+        [
+            events::surge_computed(&city.id, snapshot),
+            events::demand_observed(&city.id, snapshot.created_at, observed),
+        ]
+    });
+    computed.await.unwrap()
+}
+
 #[tokio::test]
 async fn surge_rises_while_riders_wait_and_falls_again() {
     let mut service = TestService::start().await;
@@ -75,8 +96,7 @@ async fn surge_rises_while_riders_wait_and_falls_again() {
         surged.surge_bp > 10_000 && surged.surge_snapshot.starts_with("snapshots/"),
         "{surged:?}"
     );
-    let price =
-        |quote: &hexcab_proto::pricing::v1::Quote| quote.price.as_ref().unwrap().amount_minor;
+
     assert!(price(&surged) > price(&normal));
     assert!(
         surged.lines.iter().any(|line| line.label == "surge"),
@@ -154,7 +174,7 @@ async fn surge_continues_after_a_clock_that_was_ahead_is_corrected() {
 /// The first supply count arrives up to five seconds after the start.
 #[tokio::test]
 async fn surge_continues_if_a_process_starts_shortly_before_the_next_computation() {
-    let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+    let db = migrated_database().await;
     let pg = db.connect().await;
     let store = Store::new(pg.clone());
     let (clock, manual_clock) = Clock::manual(Timestamp::from_timestamp(1_212_192_000, 0).unwrap());
@@ -261,9 +281,9 @@ async fn surge_and_demand_events_are_published() {
 
 #[tokio::test]
 async fn surge_continues_when_the_length_of_its_interval_changes() {
-    let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+    let db = migrated_database().await;
     let store = Store::new(db.connect().await);
-    let City { id, mut surge, .. } = City::built_in("sf").unwrap();
+    let mut city = City::built_in("sf").unwrap();
     for (interval_s, second, is_new) in [
         (15, 0, true),
         (15, 14, false),
@@ -271,27 +291,16 @@ async fn surge_continues_when_the_length_of_its_interval_changes() {
         (60, 119, false),
         (5, 120, true),
     ] {
-        surge.interval_s = interval_s;
-        let run = SurgeRun {
-            city: &id,
-            rules: &surge,
-            now: Timestamp::from_timestamp(1_212_192_000 + second, 0).unwrap(),
-            id: Uuid::now_v7().into(),
-            pickup_times: None,
-        };
-        let computed = store.compute_surge(run, |snapshot, observed| {
-            [
-                events::surge_computed(&id, snapshot),
-                events::demand_observed(&id, snapshot.created_at, observed),
-            ]
-        });
-        assert_eq!(computed.await.unwrap().is_new, is_new, "second {second}");
+        city.surge.interval_s = interval_s;
+        let now = Timestamp::from_timestamp(1_212_192_000 + second, 0).unwrap();
+        let computed = compute_surge(&store, &city, now).await;
+        assert_eq!(computed.is_new, is_new, "second {second}");
     }
 }
 
 #[tokio::test]
 async fn the_surge_of_ten_cities_is_computed_without_a_conflict() {
-    let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+    let db = migrated_database().await;
     let store = Store::new(db.connect().await);
     let rules = City::built_in("sf").unwrap().surge;
     let attempts = Mutex::new(0);
@@ -319,7 +328,7 @@ async fn the_surge_of_ten_cities_is_computed_without_a_conflict() {
 
 #[tokio::test]
 async fn only_one_of_two_replicas_computes_an_interval_and_both_get_its_snapshot() {
-    let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+    let db = migrated_database().await;
     let pg = db.connect().await;
     // A sequence also counts the attempts that were rolled back.
     sqlx::query("ALTER TABLE surge_snapshots ADD attempt serial")
@@ -327,24 +336,10 @@ async fn only_one_of_two_replicas_computes_an_interval_and_both_get_its_snapshot
         .await
         .unwrap();
     let replicas = [Store::new(pg.clone()), Store::new(db.connect().await)];
-    let City { id, surge, .. } = City::built_in("sf").unwrap();
+    let city = City::built_in("sf").unwrap();
     for minute in 0..20 {
-        let compute = async |store: &Store| {
-            let run = SurgeRun {
-                city: &id,
-                rules: &surge,
-                now: Timestamp::from_timestamp(1_212_192_000 + minute * 60, 0).unwrap(),
-                id: Uuid::now_v7().into(),
-                pickup_times: None,
-            };
-            let computed = store.compute_surge(run, |snapshot, observed| {
-                [
-                    events::surge_computed(&id, snapshot),
-                    events::demand_observed(&id, snapshot.created_at, observed),
-                ]
-            });
-            computed.await.unwrap()
-        };
+        let now = Timestamp::from_timestamp(1_212_192_000 + minute * 60, 0).unwrap();
+        let compute = |store| compute_surge(store, &city, now);
         let (one, other) = tokio::join!(compute(&replicas[0]), compute(&replicas[1]));
         assert_eq!(one.snapshot.id, other.snapshot.id);
         assert_ne!(one.is_new, other.is_new);
@@ -406,9 +401,9 @@ async fn a_quote_that_nobody_has_booked_is_deleted_after_a_month() {
 
 #[tokio::test]
 async fn old_demand_is_deleted_faster_than_new_demand_arrives() {
-    let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+    let db = migrated_database().await;
     let pg = db.connect().await;
-    let City { id, surge, .. } = City::built_in("sf").unwrap();
+    let city = City::built_in("sf").unwrap();
     let now = Timestamp::from_timestamp(1_212_192_000, 0).unwrap();
     for (rows, age_days) in [(2_000, 31), (1_000, 0)] {
         sqlx::query(
@@ -423,21 +418,8 @@ async fn old_demand_is_deleted_faster_than_new_demand_arrives() {
         .await
         .unwrap();
     }
-    let run = SurgeRun {
-        city: &id,
-        rules: &surge,
-        now,
-        id: Uuid::now_v7().into(),
-        pickup_times: None,
-    };
     let store = Store::new(pg.clone());
-    let computed = store.compute_surge(run, |snapshot, observed| {
-        [
-            events::surge_computed(&id, snapshot),
-            events::demand_observed(&id, snapshot.created_at, observed),
-        ]
-    });
-    assert!(computed.await.unwrap().is_new);
+    assert!(compute_surge(&store, &city, now).await.is_new);
     let left: i64 = sqlx::query_scalar("SELECT count(*) FROM demand")
         .fetch_one(pg.pool())
         .await

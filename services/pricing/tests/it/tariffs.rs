@@ -9,14 +9,14 @@ use hexcab_proto::{
     pricing::v1::{CreateQuoteRequest, GetPriceAtRequest, GetQuoteRequest, Quote},
 };
 use hexcab_testkit::eventually;
-use hexcab_types::{MeterTerms, Money, QUOTE_TOKEN_TYPE, QuoteClaims, QuoteId, Timestamp};
+use hexcab_types::{MeterTerms, Money, QuoteId, Timestamp};
 use tonic::Status;
 use tonic_health::pb::{
     HealthCheckRequest, health_check_response::ServingStatus, health_client::HealthClient,
 };
 use uuid::Uuid;
 
-use crate::test_service::{Client, TestService, quote_request, refusal};
+use crate::test_service::{Client, TestService, price, quote_request, refusal};
 
 /// The service's clock begins at midnight of 31 May 2008, UTC. That is 17:00 on 30 May in San
 /// Francisco.
@@ -47,10 +47,6 @@ fn labels(quote: &Quote) -> Vec<&str> {
     quote.lines.iter().map(|line| line.label.as_str()).collect()
 }
 
-fn price(quote: &Quote) -> i64 {
-    quote.price.as_ref().unwrap().amount_minor
-}
-
 fn at(time: Timestamp) -> CreateQuoteRequest {
     CreateQuoteRequest {
         pickup_time: Some(to_timestamp(time)),
@@ -71,10 +67,7 @@ async fn a_booked_ride_costs_what_applies_at_its_pickup_time() {
     let request = at(night);
     let booked = service.quote(request.clone()).await.unwrap();
     assert!(labels(&booked).contains(&"Night"), "{:?}", booked.lines);
-    let claims: QuoteClaims = service
-        .verifier
-        .verify(QUOTE_TOKEN_TYPE, &booked.token)
-        .unwrap();
+    let claims = service.claims(&booked);
     assert_eq!(
         (claims.pickup_at, claims.waiting_free_s),
         (Some(night), Some(600))
@@ -156,10 +149,7 @@ async fn a_taximeter_makes_the_price_an_estimate() {
     let mut service = service("", "[products.meter]\nreserve = 5000\n").await;
     let request = quote_request();
     let quote = service.quote(request.clone()).await.unwrap();
-    let claims: QuoteClaims = service
-        .verifier
-        .verify(QUOTE_TOKEN_TYPE, &quote.token)
-        .unwrap();
+    let claims = service.claims(&quote);
     let MeterTerms {
         hold,
         limit,

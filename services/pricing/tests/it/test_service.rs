@@ -21,7 +21,7 @@ use hexcab_proto::{
     trip::v1::{Trip, TripEvent, TripRequested, trip_event::Event},
 };
 use hexcab_testkit::{Broker, TEST_TIMEOUT, TestDb};
-use hexcab_types::{Point, RiderId, Timestamp, TripId};
+use hexcab_types::{Point, QUOTE_TOKEN_TYPE, QuoteClaims, RiderId, Timestamp, TripId};
 use prost::Message as _;
 use tempfile::TempDir;
 use tonic::{Code, Status};
@@ -48,7 +48,7 @@ pub struct TestService {
     pub channel: Channel,
     pub clock: Clock,
     pub manual_clock: ManualClock,
-    pub verifier: Verifier,
+    verifier: Verifier,
     pub config: Config,
     pub db: TestDb,
     pub producer: Producer,
@@ -88,7 +88,7 @@ impl TestService {
     async fn start_in(city: Option<TempDir>) -> Self {
         hexcab_testkit::telemetry();
         let broker = Broker::for_consumers();
-        let db = TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await;
+        let db = migrated_database().await;
         for topic in [
             topic::TRIP,
             topic::IDENTITY,
@@ -155,6 +155,13 @@ impl TestService {
             .unwrap())
     }
 
+    /// Verifies the token of a quote.
+    pub fn claims(&self, quote: &Quote) -> QuoteClaims {
+        self.verifier
+            .verify(QUOTE_TOKEN_TYPE, &quote.token)
+            .unwrap()
+    }
+
     pub async fn surge(&mut self) -> GetSurgeResponse {
         self.client
             .get_surge(GetSurgeRequest { city: "sf".into() })
@@ -202,6 +209,10 @@ impl TestService {
     }
 }
 
+pub async fn migrated_database() -> TestDb {
+    TestDb::copy_of("pricing", async |pg| DATABASE.migrate(&pg).await.unwrap()).await
+}
+
 fn folder_with(rules: &str) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("city.toml"), rules).unwrap();
@@ -230,6 +241,10 @@ pub fn quote_request() -> CreateQuoteRequest {
         dropoff: Some(DROPOFF),
         ..CreateQuoteRequest::default()
     }
+}
+
+pub fn price(quote: &Quote) -> i64 {
+    quote.price.as_ref().unwrap().amount_minor
 }
 
 /// The event that the trip service publishes when a rider requests a trip.

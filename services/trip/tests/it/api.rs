@@ -87,14 +87,20 @@ impl Service {
     }
 
     pub async fn create(&mut self, n: u128) -> proto::Trip {
-        let request = self.request(n);
-        self.client
-            .create_trip(request)
-            .await
-            .unwrap()
-            .into_inner()
-            .trip
-            .unwrap()
+        self.create_from(self.request(n)).await
+    }
+
+    pub async fn create_from(&mut self, request: proto::CreateTripRequest) -> proto::Trip {
+        let response = self.client.create_trip(request).await.unwrap();
+        response.into_inner().trip.unwrap()
+    }
+
+    pub async fn get(&self, name: &str) -> proto::Trip {
+        let request = proto::GetTripRequest {
+            name: name.to_owned(),
+        };
+        let response = self.client.clone().get_trip(request).await.unwrap();
+        response.into_inner().trip.unwrap()
     }
 
     pub async fn offer(&mut self, name: &str, n: u128) -> proto::Trip {
@@ -121,6 +127,64 @@ pub fn offer_request(name: &str, n: u128) -> proto::OfferTripRequest {
         decision: format!("decisions/{}", Uuid::new_v4()),
         pickup_eta_s: 240,
         pickup_distance_m: 900,
+    }
+}
+
+pub fn accept_request(name: &str, n: u128, epoch: i32) -> proto::AcceptOfferRequest {
+    proto::AcceptOfferRequest {
+        name: name.to_owned(),
+        request_id: id(),
+        driver: driver(n).name(),
+        epoch,
+    }
+}
+
+pub fn no_show_request(name: &str, n: u128) -> proto::ReportNoShowRequest {
+    proto::ReportNoShowRequest {
+        name: name.to_owned(),
+        request_id: id(),
+        driver: driver(n).name(),
+        evidence: None,
+    }
+}
+
+pub fn arrive_request(name: &str, n: u128, position: Option<LatLng>) -> proto::ArriveTripRequest {
+    proto::ArriveTripRequest {
+        name: name.to_owned(),
+        request_id: id(),
+        driver: driver(n).name(),
+        position,
+        ..Default::default()
+    }
+}
+
+pub fn start_request(name: &str, n: u128, start_code: String) -> proto::StartTripRequest {
+    proto::StartTripRequest {
+        name: name.to_owned(),
+        request_id: id(),
+        driver: driver(n).name(),
+        start_code,
+        ..Default::default()
+    }
+}
+
+pub fn complete_request(name: &str, n: u128) -> proto::CompleteTripRequest {
+    proto::CompleteTripRequest {
+        name: name.to_owned(),
+        request_id: id(),
+        driver: driver(n).name(),
+        ..Default::default()
+    }
+}
+
+/// Rider n has changed their mind.
+pub fn cancel_request(name: &str, n: u128) -> proto::CancelTripRequest {
+    proto::CancelTripRequest {
+        name: name.to_owned(),
+        request_id: id(),
+        reason: proto::CancelReason::ChangedMind.into(),
+        by: Some(proto::cancel_trip_request::By::Rider(rider(n).name())),
+        evidence: None,
     }
 }
 
@@ -186,12 +250,7 @@ async fn repeated_requests_do_not_change_a_ride() {
         (offer.driver, offer.epoch, offer.pickup_eta_s),
         (driver(2).name(), 2, 240)
     );
-    let accept = proto::AcceptOfferRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(2).name(),
-        epoch: 2,
-    };
+    let accept = accept_request(&name, 2, 2);
     twice!(service, accept_offer, accept, EnRoute);
     let release = proto::ReleaseTripRequest {
         name: name.clone(),
@@ -201,58 +260,20 @@ async fn repeated_requests_do_not_change_a_ride() {
     twice!(service, release_trip, release, Requested);
 
     twice!(service, offer_trip, offer_request(&name, 3), Offered);
-    let accept = proto::AcceptOfferRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(3).name(),
-        epoch: 3,
-    };
+    let accept = accept_request(&name, 3, 3);
     twice!(service, accept_offer, accept, EnRoute);
-    let driver = driver(3).name();
-    let arrive = proto::ArriveTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver.clone(),
-        position: at_pickup(),
-        accuracy_m: 0,
-        tap_time: None,
-    };
+    let arrive = arrive_request(&name, 3, at_pickup());
     twice!(service, arrive_trip, arrive, Arrived);
-    let start = proto::StartTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver.clone(),
-        start_code: trip.start_code,
-        evidence: None,
-        tap_time: None,
-    };
+    let start = start_request(&name, 3, trip.start_code);
     twice!(service, start_trip, start, InProgress);
-    let complete = proto::CompleteTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver,
-        position: None,
-        metered: None,
-        extras: Vec::new(),
-        paid_with: 0,
-        metered_tax_bp: None,
-        evidence: None,
-        tap_time: None,
-        is_unpaid: false,
-    };
+    let complete = complete_request(&name, 3);
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, done.fare);
     // Two drivers accepted and one arrived. Other tests add to the same metrics.
     let after = waits();
     assert!(after.0 >= before.0 + 2.0 && after.1 >= before.1 + 1.0);
 
-    let got = service
-        .client
-        .get_trip(proto::GetTripRequest { name: name.clone() })
-        .await
-        .unwrap()
-        .into_inner();
-    assert_eq!(got.trip.as_ref(), Some(&done));
+    assert_eq!(service.get(&name).await, done);
     let events = service
         .client
         .list_trip_events(proto::ListTripEventsRequest { name })
@@ -273,13 +294,7 @@ async fn a_rider_and_an_operator_can_cancel_a_trip() {
     let mut service = Service::start().await;
     let one = service.create(1).await.name;
     let two = service.create(2).await.name;
-    let cancel = proto::CancelTripRequest {
-        name: one,
-        request_id: id(),
-        reason: proto::CancelReason::ChangedMind.into(),
-        by: Some(proto::cancel_trip_request::By::Rider(rider(1).name())),
-        evidence: None,
-    };
+    let cancel = cancel_request(&one, 1);
     let cancelled = twice!(service, cancel_trip, cancel, Cancelled)
         .cancellation
         .unwrap();
@@ -350,20 +365,9 @@ async fn the_running_service_executes_deadlines() {
     service
         .manual_clock
         .advance(std::time::Duration::from_secs(17));
-    let client = service.client.clone();
-    let trip = eventually(|| {
-        let mut client = client.clone();
-        let name = name.clone();
-        async move {
-            let trip = client
-                .get_trip(proto::GetTripRequest { name })
-                .await
-                .unwrap()
-                .into_inner()
-                .trip
-                .unwrap();
-            (trip.state() == State::Requested).then_some(trip)
-        }
+    let trip = eventually(|| async {
+        let trip = service.get(&name).await;
+        (trip.state() == State::Requested).then_some(trip)
     })
     .await;
     assert_eq!(trip.excluded_drivers, [driver(1).name()]);

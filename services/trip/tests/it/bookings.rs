@@ -15,13 +15,6 @@ use crate::{deadlines::sweep, erasure::of_account, fixture::*};
 
 const MINUTE: u64 = 60;
 
-fn promise_of(driver: DriverId) -> NewPromise {
-    NewPromise {
-        driver,
-        given_by: None,
-    }
-}
-
 fn given_to(driver: DriverId) -> NewPromise {
     let given_by = Some(Intervention {
         operator: operator(),
@@ -32,7 +25,7 @@ fn given_to(driver: DriverId) -> NewPromise {
 
 impl Store {
     async fn promise(&self, trip: &Trip, n: u128) -> Result<Trip, ExecuteError> {
-        let promise = promise_of(driver(n));
+        let promise = promise_by(driver(n));
         self.trips.promise(key(), trip.id, promise).await
     }
 
@@ -296,12 +289,7 @@ fn only_the_time_of_a_trip_can_be_moved() {
     let decided = |change: fn(&mut NewTime)| {
         let mut new = new_time(&trip, rider(1), 3600);
         change(&mut new);
-        event_or_reason(&decide(
-            &trip,
-            &Command::Move(Box::new(new)),
-            &rules(),
-            start(),
-        ))
+        outcome(&trip, &Command::Move(Box::new(new)), start())
     };
     assert_eq!(decided(|_| ()), "TripMoved");
     assert_eq!(
@@ -399,7 +387,7 @@ fn a_booking_departs_early_enough_for_the_drive_to_its_pickup() {
         let promise = |at| {
             decide(
                 &trip,
-                &Command::Promise(promise_of(driver(1))),
+                &Command::Promise(promise_by(driver(1))),
                 &rules(),
                 at,
             )

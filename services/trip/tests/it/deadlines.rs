@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hexcab_chassis::ClockConfig;
 use hexcab_trip::{
-    domain::{ExclusionReason, NewPromise, State},
+    domain::{ExclusionReason, State},
     store::{ExecuteError, TripStore},
     sweeper::{SweepResult, Sweeper, pause},
 };
@@ -29,10 +29,7 @@ async fn break_trip(store: &Store, trip: TripId) {
         "CREATE FUNCTION broken() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'broken'; END $$;
          CREATE TRIGGER broken BEFORE UPDATE ON trips FOR EACH ROW WHEN (OLD.id = '{trip}') EXECUTE FUNCTION broken()"
     );
-    sqlx::raw_sql(sqlx::AssertSqlSafe(sql))
-        .execute(store.pg.pool())
-        .await
-        .unwrap();
+    store.run_sql(sqlx::AssertSqlSafe(sql)).await;
 }
 
 #[test]
@@ -186,8 +183,7 @@ async fn a_rider_can_request_a_trip_when_the_last_ride_is_overdue() {
 #[tokio::test]
 async fn a_driver_who_does_not_arrive_in_time_loses_the_trip() {
     let store = Store::new().await;
-    let trip = store.offered(1).await.id;
-    store.execute_all(trip, [accept(driver(1), 1)]).await;
+    let trip = store.en_route(1).await.id;
     store.advance(900);
     assert_eq!(sweep(&store.trips).await, 0, "the deadline has not passed");
     store.manual_clock.advance(Duration::from_micros(1));
@@ -317,10 +313,7 @@ async fn a_failing_trip_is_delayed_and_does_not_block_others() {
         now += Duration::from_millis(1);
         assert_eq!(sweeper.sweep(now).await.unwrap(), swept(1, 0), "{rest_ms}");
     }
-    sqlx::raw_sql("DROP TRIGGER broken ON trips")
-        .execute(store.pg.pool())
-        .await
-        .unwrap();
+    store.run_sql("DROP TRIGGER broken ON trips").await;
     now += Duration::from_secs(30);
     assert_eq!(
         sweeper.sweep(now).await.unwrap(),
@@ -333,10 +326,7 @@ async fn a_failing_trip_is_delayed_and_does_not_block_others() {
 async fn a_booked_trip_that_waited_long_for_its_driver_is_retried_within_seconds() {
     let store = Store::new().await;
     let booked = store.book(2, 1500).await.id;
-    let promise = NewPromise {
-        driver: driver(1),
-        given_by: None,
-    };
+    let promise = promise_by(driver(1));
     store.trips.promise(key(), booked, promise).await.unwrap();
     let busy = store.en_route(1).await.id;
     store.execute_all(busy, [start_ride(driver(1))]).await;

@@ -3,8 +3,8 @@
 use chrono::TimeDelta;
 use hexcab_trip::{
     domain::{
-        Actor, Command, Edit, NewPromise, NewTrip, Passenger, PaymentMethod, Place, Refusal, State,
-        Trip, decide,
+        Actor, Command, Edit, NewTrip, Passenger, PaymentMethod, Place, Refusal, State, Trip,
+        decide,
     },
     store::{CommandResult, ExecuteError},
     wire,
@@ -81,19 +81,12 @@ fn all_orders() -> Vec<NewTrip> {
     orders
 }
 
-fn promise(driver_number: u128) -> NewPromise {
-    NewPromise {
-        driver: driver(driver_number),
-        given_by: None,
-    }
-}
-
 /// The trip in each state in which it can be edited.
 fn all_states(new: &NewTrip) -> Vec<Trip> {
     let steps = if trip_after(new.clone(), &[]).state == State::Requested {
         to_ride(driver(1))[..3].to_vec()
     } else {
-        vec![Command::Promise(promise(1))]
+        vec![Command::Promise(promise_by(driver(1)))]
     };
     (0..=steps.len())
         .map(|count| trip_after(new.clone(), &steps[..count]))
@@ -288,9 +281,10 @@ async fn a_series_is_edited_as_a_whole_or_not_at_all_and_once() {
 async fn a_driver_loses_a_pre_booking_that_an_edit_puts_on_top_of_their_next_one() {
     let store = Store::new().await;
     let next = store.book(1, 7_200).await.id;
-    store.trips.promise(key(), next, promise(1)).await.unwrap();
+    let promise = |id| store.trips.promise(key(), id, promise_by(driver(1)));
+    promise(next).await.unwrap();
     let id = store.book(2, 86_400).await.id;
-    let trip = store.trips.promise(key(), id, promise(1)).await.unwrap();
+    let trip = promise(id).await.unwrap();
 
     store
         .trips

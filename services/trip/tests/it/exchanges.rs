@@ -270,8 +270,7 @@ fn a_callers_trip_can_be_exchanged_until_they_are_told_the_car() {
     let mut new = new_trip(rider(1));
     new.booked_by = Some(operator());
     let trip = trip_after(new, &to_ride(driver(1))[..2]);
-    let decided =
-        |trip: &Trip, command| event_or_reason(&decide(trip, &command, &rules(), start()));
+    let decided = |trip: &Trip, command| outcome(trip, &command, start());
     let keep = |n| Command::KeepDriver {
         driver: driver(n),
         operator: operator(),
@@ -297,10 +296,7 @@ fn an_exchange_cannot_give_a_trip_to_an_excluded_driver() {
             apply_command(trip, command, start())
         });
     let to_1 = exchange_to(&trip, driver(1));
-    assert_eq!(
-        event_or_reason(&decide(&trip, &to_1, &rules(), start())),
-        "DRIVER_EXCLUDED"
-    );
+    assert_eq!(outcome(&trip, &to_1, start()), "DRIVER_EXCLUDED");
     // A driver who missed an offer can get another offer, but an exchange cannot give them the
     // trip.
     let late = start() + TimeDelta::seconds(17);
@@ -310,22 +306,16 @@ fn an_exchange_cannot_give_a_trip_to_an_excluded_driver() {
         late,
     );
     let to_1 = exchange_to(&missed, driver(1));
-    assert_eq!(
-        event_or_reason(&decide(&missed, &to_1, &rules(), late)),
-        "DRIVER_EXCLUDED"
-    );
+    assert_eq!(outcome(&missed, &to_1, late), "DRIVER_EXCLUDED");
     let exchanged = apply_command(trip.clone(), &exchange_to(&trip, driver(5)), start());
     let back = exchange_to(&exchanged, driver(4));
-    assert_eq!(
-        event_or_reason(&decide(&exchanged, &back, &rules(), start())),
-        "DRIVER_EXCLUDED"
-    );
+    assert_eq!(outcome(&exchanged, &back, start()), "DRIVER_EXCLUDED");
 }
 
 #[test]
 fn an_exchange_based_on_an_outdated_trip_is_refused() {
     let trip = trip_in("EN_ROUTE");
-    let decided = |command| event_or_reason(&decide(&trip, &command, &rules(), start()));
+    let decided = |command| outcome(&trip, &command, start());
     assert_eq!(
         decided(hand_over(&trip, |to| to.version -= 1)),
         "EXCHANGE_STALE"

@@ -6,9 +6,9 @@ mod edits;
 use chrono::TimeDelta;
 use hexcab_trip::domain::{
     Actor, Assignment, Command, CurrentDriver, Event, Evidence, Exchange, ExchangeLeg,
-    ExchangeRules, ExtraRule, Finding, Intervention, NewDestination, NewOffer, NewTime, NewTrip,
-    OfferRef, PaymentMethod, Places, Refusal, Rules, Settle, Settlement, StartCode, StartCodeRule,
-    Submission, Takeover, Trip, TripLimit, TripLimits, decide, request,
+    ExchangeRules, ExtraRule, Finding, Intervention, NewDestination, NewOffer, NewPromise, NewTime,
+    NewTrip, OfferRef, PaymentMethod, Places, Refusal, Rules, Settle, Settlement, StartCode,
+    StartCodeRule, Submission, Takeover, Trip, TripLimit, TripLimits, decide, request,
 };
 use hexcab_types::{
     BasisPoints, Billing, BillingField, CityId, Currency, DriverId, ExchangeId, FeatureSet,
@@ -21,6 +21,10 @@ pub use self::{database::*, edits::*};
 
 pub fn start() -> Timestamp {
     "2026-06-05T18:00:00Z".parse().unwrap()
+}
+
+pub fn start_plus(seconds: i64) -> Timestamp {
+    start() + TimeDelta::seconds(seconds)
 }
 
 pub fn rules() -> Rules {
@@ -263,6 +267,21 @@ pub fn decline(driver: DriverId, offer_number: i32) -> Command {
     })
 }
 
+pub fn expire_offer(offer_number: i32) -> Command {
+    Command::ExpireOffer { offer_number }
+}
+
+pub fn release(driver: DriverId) -> Command {
+    Command::Release { driver }
+}
+
+pub fn promise_by(driver: DriverId) -> NewPromise {
+    NewPromise {
+        driver,
+        given_by: None,
+    }
+}
+
 pub fn arrive(driver: DriverId) -> Command {
     Command::Arrive {
         driver,
@@ -472,6 +491,15 @@ pub fn event_or_reason(decided: &Result<Event, Refusal>) -> &'static str {
         Ok(event) => event.kind(),
         Err(refusal) => refusal.reason(),
     }
+}
+
+/// The kind of the event, or the reason code of the refusal, under the usual [`rules`].
+pub fn outcome<'a>(
+    trip: &Trip,
+    submission: impl Into<Submission<&'a Command>>,
+    now: Timestamp,
+) -> &'static str {
+    event_or_reason(&decide(trip, submission, &rules(), now))
 }
 
 pub fn key() -> RequestKey {

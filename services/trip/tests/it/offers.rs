@@ -2,9 +2,7 @@
 //! who can get another offer.
 
 use chrono::TimeDelta;
-use hexcab_trip::domain::{
-    Command, Event, NewOffer, OfferRef, Refusal, ReleasedBy, State, decide, request,
-};
+use hexcab_trip::domain::{Command, Event, NewOffer, Refusal, ReleasedBy, State, decide, request};
 
 use crate::fixture::*;
 
@@ -12,65 +10,34 @@ use crate::fixture::*;
 fn an_offer_can_be_accepted_until_one_second_after_its_deadline() {
     let trip = trip_in("OFFERED");
     for (seconds, expected) in [(15, "OfferAccepted"), (16, "OfferAccepted")] {
-        let now = start() + TimeDelta::seconds(seconds);
-        assert_eq!(
-            event_or_reason(&decide(&trip, &accept(driver(1), 1), &rules(), now)),
-            expected
-        );
-        assert_eq!(
-            event_or_reason(&decide(
-                &trip,
-                &Command::ExpireOffer { offer_number: 1 },
-                &rules(),
-                now
-            )),
-            "OFFER_STILL_OPEN"
-        );
+        let now = start_plus(seconds);
+        assert_eq!(outcome(&trip, &accept(driver(1), 1), now), expected);
+        assert_eq!(outcome(&trip, &expire_offer(1), now), "OFFER_STILL_OPEN");
     }
-    let late = start() + TimeDelta::seconds(16) + TimeDelta::microseconds(1);
-    assert_eq!(
-        event_or_reason(&decide(&trip, &accept(driver(1), 1), &rules(), late)),
-        "OFFER_EXPIRED"
-    );
-    assert_eq!(
-        event_or_reason(&decide(
-            &trip,
-            &Command::ExpireOffer { offer_number: 1 },
-            &rules(),
-            late
-        )),
-        "OfferExpired"
-    );
+    let late = start_plus(16) + TimeDelta::microseconds(1);
+    assert_eq!(outcome(&trip, &accept(driver(1), 1), late), "OFFER_EXPIRED");
+    assert_eq!(outcome(&trip, &expire_offer(1), late), "OfferExpired");
 }
 
 #[test]
 fn offers_are_allowed_until_the_search_ends() {
     let trip = trip_in("REQUESTED");
-    let last = start() + TimeDelta::seconds(480);
+    let last = start_plus(480);
     assert_eq!(
-        event_or_reason(&decide(&trip, &Command::ExpireRequest, &rules(), last)),
+        outcome(&trip, &Command::ExpireRequest, last),
         "SEARCH_NOT_OVER"
     );
-    assert_eq!(
-        event_or_reason(&decide(&trip, &offer_to(driver(2)), &rules(), last)),
-        "OfferMade"
-    );
+    assert_eq!(outcome(&trip, &offer_to(driver(2)), last), "OfferMade");
     let late = last + TimeDelta::microseconds(1);
-    assert_eq!(
-        event_or_reason(&decide(&trip, &Command::ExpireRequest, &rules(), late)),
-        "TripExpired"
-    );
-    assert_eq!(
-        event_or_reason(&decide(&trip, &offer_to(driver(2)), &rules(), late)),
-        "SEARCH_ENDED"
-    );
+    assert_eq!(outcome(&trip, &Command::ExpireRequest, late), "TripExpired");
+    assert_eq!(outcome(&trip, &offer_to(driver(2)), late), "SEARCH_ENDED");
 }
 
 #[test]
 fn a_deadline_of_another_offer_is_refused() {
     let late = start() + TimeDelta::days(1);
     for (state, order) in [
-        ("OFFERED", Command::ExpireOffer { offer_number: 2 }),
+        ("OFFERED", expire_offer(2)),
         ("EN_ROUTE", pickup_timeout(2)),
     ] {
         assert_eq!(
@@ -103,7 +70,7 @@ fn a_reassignment_records_the_operator_and_the_reason() {
 fn commands_of_a_driver_who_lost_the_trip_are_refused_with_the_reason() {
     let late = start() + TimeDelta::days(1);
     for (command, reason) in [
-        (Command::Release { driver: driver(1) }, "TRIP_RELEASED"),
+        (release(driver(1)), "TRIP_RELEASED"),
         (pickup_timeout(1), "TRIP_STALLED"),
         (reassign(), "TRIP_REASSIGNED"),
     ] {
@@ -120,7 +87,7 @@ fn commands_of_a_driver_who_lost_the_trip_are_refused_with_the_reason() {
                 },
                 complete_ride(driver(1)),
                 no_show(driver(1)),
-                Command::Release { driver: driver(1) },
+                release(driver(1)),
             ] {
                 let decided = decide(trip, &request, &rules(), late);
                 assert_eq!(
@@ -131,49 +98,31 @@ fn commands_of_a_driver_who_lost_the_trip_are_refused_with_the_reason() {
                 );
             }
         }
-        let answer = decide(&searched, &accept(driver(1), 1), &rules(), late);
-        assert_eq!(event_or_reason(&answer), reason);
+        assert_eq!(outcome(&searched, &accept(driver(1), 1), late), reason);
     }
 }
 
 #[test]
 fn the_refusal_names_the_command_that_won() {
-    let late = start() + TimeDelta::seconds(17);
+    let late = start_plus(17);
     let answer = accept(driver(1), 1);
     let after = |command: &Command, now| {
-        event_or_reason(&decide(
+        outcome(
             &apply_command(trip_in("OFFERED"), command, now),
             &answer,
-            &rules(),
             now,
-        ))
+        )
     };
     assert_eq!(after(&cancel(rider(1)), start()), "TRIP_CANCELLED");
-    assert_eq!(
-        after(&Command::ExpireOffer { offer_number: 1 }, late),
-        "OFFER_EXPIRED"
-    );
+    assert_eq!(after(&expire_offer(1), late), "OFFER_EXPIRED");
     assert_eq!(after(&decline(driver(1), 1), start()), "OFFER_DECLINED");
     assert_eq!(after(&force_end(), start()), "TRIP_CANCELLED");
-    let released = apply_command(
-        trip_in("EN_ROUTE"),
-        &Command::Release { driver: driver(1) },
-        start(),
-    );
-    assert_eq!(
-        event_or_reason(&decide(&released, &answer, &rules(), start())),
-        "TRIP_RELEASED"
-    );
+    let released = apply_command(trip_in("EN_ROUTE"), &release(driver(1)), start());
+    assert_eq!(outcome(&released, &answer, start()), "TRIP_RELEASED");
     let offered_on = apply_command(released, &offer_to(driver(2)), start());
-    assert_eq!(
-        event_or_reason(&decide(&offered_on, &answer, &rules(), start())),
-        "OFFER_SUPERSEDED"
-    );
+    assert_eq!(outcome(&offered_on, &answer, start()), "OFFER_SUPERSEDED");
     let taken = apply_command(offered_on, &accept(driver(2), 2), start());
-    assert_eq!(
-        event_or_reason(&decide(&taken, &answer, &rules(), start())),
-        "OFFER_SUPERSEDED"
-    );
+    assert_eq!(outcome(&taken, &answer, start()), "OFFER_SUPERSEDED");
 }
 
 #[test]
@@ -181,12 +130,12 @@ fn an_answer_to_another_drivers_offer_is_refused() {
     for state in ["OFFERED", "EN_ROUTE", "ARRIVED", "IN_PROGRESS"] {
         let trip = trip_in(state);
         assert_eq!(
-            event_or_reason(&decide(&trip, &accept(driver(2), 1), &rules(), start())),
+            outcome(&trip, &accept(driver(2), 1), start()),
             "NOT_YOUR_OFFER",
             "{state}"
         );
         assert_eq!(
-            event_or_reason(&decide(&trip, &accept(driver(1), 2), &rules(), start())),
+            outcome(&trip, &accept(driver(1), 2), start()),
             "NO_OPEN_OFFER",
             "{state}"
         );
@@ -195,19 +144,11 @@ fn an_answer_to_another_drivers_offer_is_refused() {
 
 #[test]
 fn a_driver_who_declined_or_lost_the_trip_gets_no_further_offer() {
-    let late = start() + TimeDelta::seconds(17);
+    let late = start_plus(17);
     let trips = [
         apply_command(trip_in("OFFERED"), &decline(driver(1), 1), late),
-        apply_command(
-            trip_in("EN_ROUTE"),
-            &Command::Release { driver: driver(1) },
-            late,
-        ),
-        apply_command(
-            trip_in("ARRIVED"),
-            &Command::Release { driver: driver(1) },
-            late,
-        ),
+        apply_command(trip_in("EN_ROUTE"), &release(driver(1)), late),
+        apply_command(trip_in("ARRIVED"), &release(driver(1)), late),
         apply_command(
             trip_in("EN_ROUTE"),
             &pickup_timeout(1),
@@ -225,31 +166,24 @@ fn a_driver_who_declined_or_lost_the_trip_gets_no_further_offer() {
         let late = trip.updated_at;
         assert_eq!(trip.state, State::Requested);
         assert_eq!(
-            event_or_reason(&decide(&trip, &offer_to(driver(1)), &rules(), late)),
+            outcome(&trip, &offer_to(driver(1)), late),
             "DRIVER_EXCLUDED"
         );
-        assert_eq!(
-            event_or_reason(&decide(&trip, &offer_to(driver(2)), &rules(), late)),
-            "OfferMade"
-        );
+        assert_eq!(outcome(&trip, &offer_to(driver(2)), late), "OfferMade");
     }
 }
 
 #[test]
 fn i8_a_driver_who_missed_an_offer_can_get_another_one() {
-    let late = start() + TimeDelta::seconds(17);
-    let missed = apply_command(
-        trip_in("OFFERED"),
-        &Command::ExpireOffer { offer_number: 1 },
-        late,
-    );
+    let late = start_plus(17);
+    let missed = apply_command(trip_in("OFFERED"), &expire_offer(1), late);
     let again = apply_command(missed, &offer_to(driver(1)), late);
     let taken = apply_command(again.clone(), &accept(driver(1), 2), late);
     assert_eq!(taken.driver(), Some(driver(1)));
     // The refusal names how the driver lost the trip last, and not the missed offer before.
-    let released = apply_command(taken, &Command::Release { driver: driver(1) }, late);
+    let released = apply_command(taken, &release(driver(1)), late);
     assert_eq!(
-        event_or_reason(&decide(&released, &arrive(driver(1)), &rules(), late)),
+        outcome(&released, &arrive(driver(1)), late),
         "TRIP_RELEASED"
     );
     let declined = apply_command(again, &decline(driver(1), 2), late);
@@ -261,12 +195,8 @@ fn i8_a_driver_who_missed_an_offer_can_get_another_one() {
 
 #[test]
 fn a_trip_that_loses_its_driver_gets_a_full_new_search() {
-    let late = start() + TimeDelta::seconds(1000);
-    for command in [
-        Command::Release { driver: driver(1) },
-        pickup_timeout(1),
-        reassign(),
-    ] {
+    let late = start_plus(1000);
+    for command in [release(driver(1)), pickup_timeout(1), reassign()] {
         let trip = apply_command(trip_in("EN_ROUTE"), &command, late);
         assert_eq!(trip.request_expires_at, late + TimeDelta::seconds(480));
     }
@@ -296,7 +226,7 @@ fn other_people_learn_nothing_about_a_trip() {
             arrive(driver(9)),
             start_ride(driver(9)),
             complete_ride(driver(9)),
-            Command::Release { driver: driver(9) },
+            release(driver(9)),
             no_show(driver(9)),
             cancel(rider(9)),
         ] {
@@ -343,15 +273,9 @@ fn a_quote_is_accepted_from_its_rider_until_it_expires() {
 
 #[test]
 fn an_offer_can_be_declined_after_its_deadline() {
-    let late = start() + TimeDelta::seconds(100);
-    let answer = Command::Decline(OfferRef {
-        driver: driver(1),
-        offer_number: 1,
-    });
-    assert_eq!(
-        event_or_reason(&decide(&trip_in("OFFERED"), &answer, &rules(), late)),
-        "OfferDeclined"
-    );
+    let late = start_plus(100);
+    let answer = decline(driver(1), 1);
+    assert_eq!(outcome(&trip_in("OFFERED"), &answer, late), "OfferDeclined");
 }
 
 #[test]
@@ -361,8 +285,7 @@ fn only_the_offers_driver_can_decline_it() {
         (decline(driver(2), 1), "NOT_YOUR_OFFER"),
         (decline(driver(1), 2), "NO_OPEN_OFFER"),
     ] {
-        let decided = decide(&trip, &answer, &rules(), start());
-        assert_eq!(event_or_reason(&decided), reason);
+        assert_eq!(outcome(&trip, &answer, start()), reason);
     }
 }
 

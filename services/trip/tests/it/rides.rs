@@ -13,12 +13,9 @@ use crate::{commands::STATES, fixture::*};
 #[test]
 fn the_search_for_a_booked_trip_begins_a_lead_time_before_its_pickup() {
     let trip = trip_in("SCHEDULED");
-    let due = start() + TimeDelta::seconds(3600 - 900);
+    let due = start_plus(3600 - 900);
     assert_eq!(trip.order.activates_at, Some(due));
-    assert_eq!(
-        event_or_reason(&decide(&trip, &Command::Activate, &rules(), due)),
-        "SCHEDULE_NOT_DUE"
-    );
+    assert_eq!(outcome(&trip, &Command::Activate, due), "SCHEDULE_NOT_DUE");
     let late = due + TimeDelta::microseconds(1);
     let activated = apply_command(trip, &Command::Activate, late);
     assert_eq!(activated.state, State::Requested);
@@ -54,14 +51,11 @@ fn a_search_lasts_at_least_until_the_pickup_time() {
     assert_eq!(until(100), 480);
     assert_eq!(until(700), 700);
     assert_eq!(until(3600), 3600, "the planned end of the search");
-    let soon = start() + TimeDelta::seconds(2701);
+    let soon = start_plus(2701);
     let on_time = apply_command(trip_in("SCHEDULED"), &Command::Activate, soon);
-    assert_eq!(
-        on_time.request_expires_at,
-        start() + TimeDelta::seconds(3600)
-    );
+    assert_eq!(on_time.request_expires_at, start_plus(3600));
     // The sweeper was not running for an hour.
-    let late = start() + TimeDelta::seconds(6300);
+    let late = start_plus(6300);
     let overdue = apply_command(trip_in("SCHEDULED"), &Command::Activate, late);
     assert_eq!(overdue.request_expires_at, late + TimeDelta::seconds(480));
 }
@@ -78,23 +72,20 @@ fn a_driver_has_15_minutes_or_three_times_the_eta_to_reach_the_pickup() {
         };
         let offered = apply_command(trip_in("REQUESTED"), &Command::Offer(to), start());
         let taken = apply_command(offered, &accept(driver(1), 1), start());
-        let last = start() + TimeDelta::seconds(seconds);
+        let last = start_plus(seconds);
         let late = last + TimeDelta::microseconds(1);
-        let stalled = |now| event_or_reason(&decide(&taken, &pickup_timeout(1), &rules(), now));
+        let stalled = |now| outcome(&taken, &pickup_timeout(1), now);
         assert_eq!(stalled(last), "NOT_STALLED", "{eta_s}");
         assert_eq!(stalled(late), "TripReleased", "{eta_s}");
         // The driver can still arrive until the sweeper has executed the deadline.
-        assert_eq!(
-            event_or_reason(&decide(&taken, &arrive(driver(1)), &rules(), late)),
-            "DriverArrived"
-        );
+        assert_eq!(outcome(&taken, &arrive(driver(1)), late), "DriverArrived");
     }
 }
 
 #[test]
 fn waiting_and_deadlines_of_a_booked_trip_start_at_its_pickup_time() {
-    let soon = start() + TimeDelta::seconds(2701);
-    let pickup_time = start() + TimeDelta::seconds(3600);
+    let soon = start_plus(2701);
+    let pickup_time = start_plus(3600);
     let commands = [Command::Activate, offer_to(driver(1)), accept(driver(1), 1)];
     let on_the_way = commands.iter().fold(trip_in("SCHEDULED"), |trip, command| {
         apply_command(trip, command, soon)
@@ -127,17 +118,14 @@ fn waiting_and_deadlines_of_a_booked_trip_start_at_its_pickup_time() {
 
 #[test]
 fn a_no_show_can_be_reported_after_five_minutes() {
-    let first = start() + TimeDelta::seconds(300);
+    let first = start_plus(300);
     let early = first - TimeDelta::microseconds(1);
     let trip = trip_in("ARRIVED");
     assert_eq!(
-        event_or_reason(&decide(&trip, &no_show(driver(1)), &rules(), early)),
+        outcome(&trip, &no_show(driver(1)), early),
         "NO_SHOW_TOO_EARLY"
     );
-    assert_eq!(
-        event_or_reason(&decide(&trip, &no_show(driver(2)), &rules(), first)),
-        "NOT_YOUR_TRIP"
-    );
+    assert_eq!(outcome(&trip, &no_show(driver(2)), first), "NOT_YOUR_TRIP");
     let cancelled = apply_command(trip, &no_show(driver(1)), first);
     let State::Cancelled { cancellation, .. } = &cancelled.state else {
         panic!("{:?}", cancelled.state)
@@ -168,7 +156,7 @@ fn waiting_is_charged_by_the_second_and_rounded_once() {
         (200, 60),
         (720, 450),
     ] {
-        let now = start() + TimeDelta::seconds(waited_s);
+        let now = start_plus(waited_s);
         let riding = apply_command(trip_in("ARRIVED"), &start_ride(driver(1)), now);
         assert_eq!(waiting_fee(&riding), expected, "{waited_s} s");
         let done = apply_command(riding, &complete_ride(driver(1)), now);
@@ -187,17 +175,16 @@ fn waiting_costs_what_the_rider_agreed_to() {
         free_s: 60,
         per_minute: usd(30),
     });
-    let now = start() + TimeDelta::seconds(180);
+    let now = start_plus(180);
     let riding = apply_command(there, &start_ride(driver(1)), now);
     assert_eq!(waiting_fee(&riding), 60);
 }
 
 #[test]
 fn the_driver_gets_a_share_of_the_fare_and_of_fees() {
-    let at = |seconds| start() + TimeDelta::seconds(seconds);
     let due = |trip: Trip| trip.driver_due().unwrap().minor;
-    let waited = apply_command(trip_in("ARRIVED"), &start_ride(driver(1)), at(720));
-    let done = apply_command(waited, &complete_ride(driver(1)), at(720));
+    let waited = apply_command(trip_in("ARRIVED"), &start_ride(driver(1)), start_plus(720));
+    let done = apply_command(waited, &complete_ride(driver(1)), start_plus(720));
     assert_eq!(due(done), 1120 + 338, "three quarters of 450 are 337.5");
     assert_eq!(due(trip_in("COMPLETED")), 1120);
     for (state, seconds, expected) in [
@@ -207,7 +194,7 @@ fn the_driver_gets_a_share_of_the_fare_and_of_fees() {
         ("EN_ROUTE", 121, 375),
         ("ARRIVED", 121, 375),
     ] {
-        let trip = apply_command(trip_in(state), &cancel(rider(1)), at(seconds));
+        let trip = apply_command(trip_in(state), &cancel(rider(1)), start_plus(seconds));
         assert_eq!(due(trip), expected, "{state}");
     }
     assert_eq!(due(trip_in("EXPIRED")), 0);
@@ -250,11 +237,7 @@ fn cash_is_accepted_if_the_city_allows_it() {
 #[test]
 fn a_cancellation_by_an_operator_is_free_and_records_the_reason() {
     for state in STATES {
-        let ended = apply_command(
-            trip_in(state),
-            &force_end(),
-            start() + TimeDelta::seconds(600),
-        );
+        let ended = apply_command(trip_in(state), &force_end(), start_plus(600));
         let State::Cancelled { cancellation, .. } = &ended.state else {
             panic!("{:?}", ended.state)
         };
@@ -290,11 +273,7 @@ fn a_driver_arrives_only_within_the_geofence() {
             position: at(metres),
             accuracy_m,
         };
-        assert_eq!(
-            event_or_reason(&decide(&trip, &command, &rules(), start())),
-            expected,
-            "{metres}"
-        );
+        assert_eq!(outcome(&trip, &command, start()), expected, "{metres}");
     }
 }
 
@@ -329,7 +308,7 @@ fn a_ride_starts_only_with_the_riders_code() {
 
 #[test]
 fn the_start_code_proves_the_arrival() {
-    let now = start() + TimeDelta::seconds(200);
+    let now = start_plus(200);
     let riding = apply_command(trip_in("EN_ROUTE"), &start_ride(driver(1)), now);
     let State::InProgress(ride) = &riding.state else {
         panic!("{:?}", riding.state)
@@ -349,11 +328,7 @@ fn the_start_code_proves_the_arrival() {
 #[test]
 fn cancelling_costs_the_fee_after_the_free_time() {
     let fee = |state: &str, seconds: i64| {
-        let trip = apply_command(
-            trip_in(state),
-            &cancel(rider(1)),
-            start() + TimeDelta::seconds(seconds),
-        );
+        let trip = apply_command(trip_in(state), &cancel(rider(1)), start_plus(seconds));
         trip.charge().unwrap().minor
     };
     assert_eq!(fee("SCHEDULED", 3000), 0);
@@ -368,9 +343,8 @@ fn cancelling_costs_the_fee_after_the_free_time() {
 /// The ETA was 240 s. A driver is late after two more minutes.
 #[test]
 fn cancelling_is_free_if_the_driver_is_late() {
-    let at = |seconds| start() + TimeDelta::seconds(seconds);
     let charge = |trip: Trip, command: &Command, seconds| {
-        apply_command(trip, command, at(seconds))
+        apply_command(trip, command, start_plus(seconds))
             .charge()
             .unwrap()
             .minor
@@ -380,7 +354,11 @@ fn cancelling_is_free_if_the_driver_is_late() {
         assert_eq!(charge(trip_in("EN_ROUTE"), &leave, seconds), fee);
     }
     for (arrived_s, fee) in [(360, 500), (361, 0)] {
-        let there = apply_command(trip_in("EN_ROUTE"), &arrive(driver(1)), at(arrived_s));
+        let there = apply_command(
+            trip_in("EN_ROUTE"),
+            &arrive(driver(1)),
+            start_plus(arrived_s),
+        );
         assert_eq!(charge(there.clone(), &leave, 400), fee, "{arrived_s}");
         assert_eq!(charge(there, &no_show(driver(1)), 700), fee, "{arrived_s}");
     }
@@ -388,23 +366,20 @@ fn cancelling_is_free_if_the_driver_is_late() {
 
 #[test]
 fn a_driver_who_does_not_start_the_ride_in_time_loses_the_trip() {
-    let last = start() + TimeDelta::seconds(300 + 900);
+    let last = start_plus(300 + 900);
     let late = last + TimeDelta::microseconds(1);
     let trip = trip_in("ARRIVED");
-    let stalled = decide(&trip, &pickup_timeout(1), &rules(), last);
-    assert_eq!(event_or_reason(&stalled), "NOT_STALLED");
+    assert_eq!(outcome(&trip, &pickup_timeout(1), last), "NOT_STALLED");
     let open = apply_command(trip, &pickup_timeout(1), late);
     assert_eq!(open.state, State::Requested);
     assert!(open.is_barred(driver(1)));
-    let result = decide(&open, &arrive(driver(1)), &rules(), late);
-    assert_eq!(event_or_reason(&result), "TRIP_STALLED");
+    assert_eq!(outcome(&open, &arrive(driver(1)), late), "TRIP_STALLED");
     let left = apply_command(open, &cancel(rider(1)), late);
     assert_eq!(left.charge(), Some(usd(0)));
 }
 
 #[test]
 fn a_ride_that_its_driver_does_not_complete_costs_the_quoted_fare() {
-    let at = |seconds| start() + TimeDelta::seconds(seconds);
     // The quote has a driving time of 720 s. A request ends the ride half an hour later.
     for (command, seconds, refused) in [
         (force_complete(), 0, None),
@@ -412,10 +387,15 @@ fn a_ride_that_its_driver_does_not_complete_costs_the_quoted_fare() {
         (Command::CloseRide, 720 + 7201, Some("NOT_STALLED")),
     ] {
         if let Some(reason) = refused {
-            let early = decide(&trip_in("IN_PROGRESS"), &command, &rules(), at(seconds - 1));
+            let early = decide(
+                &trip_in("IN_PROGRESS"),
+                &command,
+                &rules(),
+                start_plus(seconds - 1),
+            );
             assert_eq!(event_or_reason(&early), reason);
         }
-        let done = apply_command(trip_in("IN_PROGRESS"), &command, at(seconds));
+        let done = apply_command(trip_in("IN_PROGRESS"), &command, start_plus(seconds));
         assert_eq!(done.state.name(), "COMPLETED", "{}", command.name());
         assert_eq!(
             (done.charge(), done.driver_due()),
@@ -429,15 +409,14 @@ fn a_request_ends_a_long_ride_after_twice_its_expected_time() {
     let mut trip = trip_in("IN_PROGRESS");
     trip.order.duration_s = 3600;
     for (seconds, expected) in [(7200, "RIDER_BUSY"), (7201, "TripCompleted")] {
-        let now = start() + TimeDelta::seconds(seconds);
-        let decided = decide(&trip, &Command::OrderAgain, &rules(), now);
-        assert_eq!(event_or_reason(&decided), expected);
+        let now = start_plus(seconds);
+        assert_eq!(outcome(&trip, &Command::OrderAgain, now), expected);
     }
 }
 
 #[test]
 fn cancellations_by_services_and_operators_are_free() {
-    let late = start() + TimeDelta::seconds(600);
+    let late = start_plus(600);
     let declined = apply_command(
         trip_in("ARRIVED"),
         &Command::Cancel(Canceller::PaymentDeclined),

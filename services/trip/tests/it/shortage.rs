@@ -8,7 +8,7 @@ use hexcab_proto::{convert::to_timestamp, trip::v1 as proto};
 use hexcab_types::{FeatureSet, Point, ProductId, QUOTE_TOKEN_TYPE, QuoteClaims};
 
 use crate::{
-    api::{Service, id},
+    api::{Service, accept_request, complete_request, id},
     fixture::*,
 };
 
@@ -39,22 +39,9 @@ fn order(
 /// A driver accepts a ride of this duration. A search lasts 480 s.
 async fn occupy_car(service: &mut Service, n: u128, duration_s: i32) -> String {
     let request = order(service, n, |quote| quote.duration_s = duration_s);
-    let name = service
-        .client
-        .create_trip(request)
-        .await
-        .unwrap()
-        .into_inner()
-        .trip
-        .unwrap()
-        .name;
+    let name = service.create_from(request).await.name;
     service.offer(&name, n).await;
-    let accept = proto::AcceptOfferRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(n).name(),
-        epoch: 1,
-    };
+    let accept = accept_request(&name, n, 1);
     service.client.accept_offer(accept).await.unwrap();
     name
 }
@@ -139,14 +126,7 @@ async fn a_rejected_order_is_taken_when_cars_are_on_their_way_to_the_others() {
     let request = service.request(20);
     assert_eq!(answer(&mut service, request.clone()).await, REJECTED);
 
-    let waiting = service
-        .client
-        .create_trip(first)
-        .await
-        .unwrap()
-        .into_inner()
-        .trip
-        .unwrap();
+    let waiting = service.create_from(first).await;
     service.offer(&waiting.name, 2).await;
     service.manual_clock.advance(Duration::from_secs(11));
     assert_eq!(answer(&mut service, request).await, TAKEN);
@@ -166,12 +146,7 @@ async fn orders_are_taken_while_dispatch_leaves_a_free_car_unused() {
         note: "The phone is off.".to_owned(),
     };
     service.client.force_start_trip(start).await.unwrap();
-    let complete = proto::CompleteTripRequest {
-        name,
-        request_id: id(),
-        driver: driver(2).name(),
-        ..proto::CompleteTripRequest::default()
-    };
+    let complete = complete_request(&name, 2);
     service.client.complete_trip(complete).await.unwrap();
     strand_riders(&mut service).await;
 

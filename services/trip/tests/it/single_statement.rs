@@ -6,7 +6,6 @@ use hexcab_trip::{
     domain::{Command, StartCode},
     store::ExecuteError,
 };
-use hexcab_types::TripId;
 
 use crate::{fixture::*, trip_client::TripClient};
 
@@ -14,14 +13,6 @@ impl Store {
     /// Another replica on the same database, with its own cache and its clock at [`start`].
     fn replica(&self) -> TripClient {
         Self::client(&self.pg, Clock::manual(start()).0)
-    }
-
-    /// A trip with driver 1 at the pickup. It is in the cache of this store.
-    async fn arrived(&self) -> TripId {
-        let trip = self.offered(1).await.id;
-        self.execute_all(trip, [accept(driver(1), 1), arrive(driver(1))])
-            .await;
-        trip
     }
 }
 
@@ -115,7 +106,7 @@ async fn an_outdated_cached_trip_is_detected_by_its_version_at_the_same_location
 #[tokio::test]
 async fn wrong_codes_on_another_replica_are_counted() {
     let store = Store::new().await;
-    let trip = store.arrived().await;
+    let trip = store.arrived(1).await.id;
     let elsewhere = store.replica();
     for n in 0..10 {
         let wrong = Command::Start {
@@ -202,7 +193,7 @@ async fn the_commands_of_a_trip_lock_only_pages_that_are_rarely_written() {
     let mut meanwhile = store
         .begin("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM outbox_cursor")
         .await;
-    let trip = store.arrived().await;
+    let trip = store.arrived(1).await.id;
     store
         .execute_all(trip, [start_ride(driver(1)), complete_ride(driver(1))])
         .await;

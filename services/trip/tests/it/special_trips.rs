@@ -11,27 +11,12 @@ use tonic::Code;
 use uuid::Uuid;
 
 use crate::{
-    api::{Service, at_pickup, code_and_reason, id, offer_request, twice},
+    api::{
+        Service, accept_request, arrive_request, at_pickup, cancel_request, code_and_reason,
+        complete_request, id, no_show_request, offer_request, start_request, twice,
+    },
     fixture::*,
 };
-
-fn accept_request(name: &str, n: u128, epoch: i32) -> proto::AcceptOfferRequest {
-    proto::AcceptOfferRequest {
-        name: name.to_owned(),
-        request_id: id(),
-        driver: driver(n).name(),
-        epoch,
-    }
-}
-
-fn no_show_request(name: &str, n: u128) -> proto::ReportNoShowRequest {
-    proto::ReportNoShowRequest {
-        name: name.to_owned(),
-        request_id: id(),
-        driver: driver(n).name(),
-        evidence: None,
-    }
-}
 
 fn reassign_request(name: &str) -> proto::ReassignTripRequest {
     proto::ReassignTripRequest {
@@ -49,24 +34,9 @@ impl Service {
         self.offer(&name, n).await;
         let accept = accept_request(&name, n, 1);
         self.client.accept_offer(accept).await.unwrap();
-        let arrive = proto::ArriveTripRequest {
-            name: name.clone(),
-            request_id: id(),
-            driver: driver(n).name(),
-            position: at_pickup(),
-            accuracy_m: 0,
-            tap_time: None,
-        };
+        let arrive = arrive_request(&name, n, at_pickup());
         self.client.arrive_trip(arrive).await.unwrap();
         name
-    }
-
-    async fn get(&self, name: &str) -> proto::Trip {
-        let request = proto::GetTripRequest {
-            name: name.to_owned(),
-        };
-        let answer = self.client.clone().get_trip(request).await.unwrap();
-        answer.into_inner().trip.unwrap()
     }
 }
 
@@ -94,13 +64,7 @@ async fn the_search_for_a_booked_trip_begins_at_its_time() {
         (proto::PaymentMethod::Card, &card)
     );
     assert_eq!(service.get(&now.name).await.card, card);
-    let cancel = proto::CancelTripRequest {
-        name: now.name,
-        request_id: id(),
-        reason: proto::CancelReason::ChangedMind.into(),
-        by: Some(proto::cancel_trip_request::By::Rider(rider(1).name())),
-        evidence: None,
-    };
+    let cancel = cancel_request(&now.name, 1);
     twice!(service, cancel_trip, cancel, Cancelled);
 
     let too_soon = service
@@ -182,13 +146,9 @@ async fn an_operator_reassigns_a_trip() {
         code_and_reason(service.client.reassign_trip(reassign_request(&name)).await),
         (Code::FailedPrecondition, "NO_DRIVER".to_owned())
     );
+    let request = no_show_request(&name, 1);
     assert_eq!(
-        code_and_reason(
-            service
-                .client
-                .report_no_show(no_show_request(&name, 1))
-                .await
-        ),
+        code_and_reason(service.client.report_no_show(request).await),
         (Code::FailedPrecondition, "TRIP_REASSIGNED".to_owned())
     );
     service.stop().await;
@@ -211,14 +171,7 @@ async fn an_operator_completes_a_ride_for_its_driver() {
         code_and_reason(service.client.force_complete_trip(complete()).await),
         (Code::FailedPrecondition, "NOT_STARTED".to_owned())
     );
-    let start = proto::StartTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(1).name(),
-        start_code: service.get(&name).await.start_code,
-        evidence: None,
-        tap_time: None,
-    };
+    let start = start_request(&name, 1, service.get(&name).await.start_code);
     service.client.start_trip(start).await.unwrap();
     let done = twice!(service, force_complete_trip, complete(), Completed);
     assert_eq!(done.charge, Some(usd(1840).into()));
@@ -239,30 +192,11 @@ async fn a_late_rider_pays_for_the_waiting() {
     let name = service.arrived(1).await;
     let code = service.get(&name).await.start_code;
     service.manual_clock.advance(Duration::from_secs(720));
-    let start = proto::StartTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(1).name(),
-        start_code: code,
-        evidence: None,
-        tap_time: None,
-    };
+    let start = start_request(&name, 1, code);
     let riding = twice!(service, start_trip, start, InProgress);
     assert_eq!(riding.waiting_fee, Some(usd(450).into()));
     assert_eq!((riding.charge, riding.driver_due), (None, None));
-    let complete = proto::CompleteTripRequest {
-        name,
-        request_id: id(),
-        driver: driver(1).name(),
-        position: None,
-        metered: None,
-        extras: Vec::new(),
-        paid_with: 0,
-        metered_tax_bp: None,
-        evidence: None,
-        tap_time: None,
-        is_unpaid: false,
-    };
+    let complete = complete_request(&name, 1);
     let done = twice!(service, complete_trip, complete, Completed);
     assert_eq!(done.charge, Some(usd(1840 + 450).into()));
     assert_eq!(done.driver_due, Some(usd(1120 + 338).into()));

@@ -82,16 +82,8 @@ async fn a_trip_is_read_as_it_was_written_in_every_state() {
         assert_eq!(store.trips.get(trip.id).await.unwrap(), kept);
     }
     let waited = store.request_later(14).await.id;
-    store
-        .execute_all(
-            waited,
-            [
-                offer_to(driver(14)),
-                accept(driver(14), 1),
-                arrive(driver(14)),
-            ],
-        )
-        .await;
+    let to_pickup = to_ride(driver(14)).into_iter().take(3);
+    store.execute_all(waited, to_pickup).await;
     store.advance(300);
     let kept = store.execute(waited, no_show(driver(14))).await.unwrap();
     assert_eq!(store.trips.get(waited).await.unwrap(), kept);
@@ -134,23 +126,12 @@ async fn a_rider_has_one_trip_at_a_time_and_a_quote_is_used_once() {
     let store = Store::new().await;
     let new = new_trip(rider(1));
     let trip = store.trips.create(key(), new.clone()).await.unwrap();
-    assert_eq!(
-        state_or_reason(&store.trips.create(key(), new_trip(rider(1))).await),
-        "RIDER_BUSY"
-    );
-    assert_eq!(
-        state_or_reason(&store.trips.create(key(), another(&new)).await),
-        "QUOTE_USED"
-    );
+    let create = async |new| state_or_reason(&store.trips.create(key(), new).await);
+    assert_eq!(create(new_trip(rider(1))).await, "RIDER_BUSY");
+    assert_eq!(create(another(&new)).await, "QUOTE_USED");
     store.execute_all(trip.id, [cancel(rider(1))]).await;
-    assert_eq!(
-        state_or_reason(&store.trips.create(key(), another(&new)).await),
-        "QUOTE_USED"
-    );
-    assert_eq!(
-        state_or_reason(&store.trips.create(key(), new_trip(rider(1))).await),
-        "REQUESTED"
-    );
+    assert_eq!(create(another(&new)).await, "QUOTE_USED");
+    assert_eq!(create(new_trip(rider(1))).await, "REQUESTED");
 }
 
 fn another(new: &hexcab_trip::domain::NewTrip) -> hexcab_trip::domain::NewTrip {
@@ -165,29 +146,13 @@ async fn a_driver_has_one_offer_or_active_trip() {
     let store = Store::new().await;
     let one = store.offered(1).await;
     let two = store.request(2).await;
-    assert_eq!(
-        state_or_reason(&store.execute(two.id, offer_to(driver(1))).await),
-        "DRIVER_BUSY"
-    );
-    store
-        .execute_all(
-            one.id,
-            [
-                accept(driver(1), 1),
-                arrive(driver(1)),
-                start_ride(driver(1)),
-            ],
-        )
-        .await;
-    assert_eq!(
-        state_or_reason(&store.execute(two.id, offer_to(driver(1))).await),
-        "DRIVER_BUSY"
-    );
+    let offer = async || state_or_reason(&store.execute(two.id, offer_to(driver(1))).await);
+    assert_eq!(offer().await, "DRIVER_BUSY");
+    let ride = to_ride(driver(1)).into_iter().skip(1);
+    store.execute_all(one.id, ride).await;
+    assert_eq!(offer().await, "DRIVER_BUSY");
     store.execute_all(one.id, [complete_ride(driver(1))]).await;
-    assert_eq!(
-        state_or_reason(&store.execute(two.id, offer_to(driver(1))).await),
-        "OFFERED"
-    );
+    assert_eq!(offer().await, "OFFERED");
 }
 
 #[tokio::test]

@@ -2,6 +2,9 @@
 
 use super::*;
 
+/// The name of a field, and a change of a request that makes this field invalid.
+type InvalidField<Request> = (&'static str, fn(&mut Request));
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_error_has_its_reason_code() {
     let mut service = Service::start().await;
@@ -9,45 +12,23 @@ async fn every_error_has_its_reason_code() {
     let name = trip.name.clone();
     service.offer(&name, 1).await;
     let client = &mut service.client.clone();
-    let accept = |driver_n: u128, epoch| proto::AcceptOfferRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(driver_n).name(),
-        epoch,
-    };
+    let accept = |n, epoch| accept_request(&name, n, epoch);
     let is = |code, reason: &str| (code, reason.to_owned());
     let missing = format!("trips/{}", Uuid::new_v4());
 
+    let accept_missing = accept_request(&missing, 1, 1);
+    let get = proto::GetTripRequest {
+        name: missing.clone(),
+    };
+    let list_events = proto::ListTripEventsRequest { name: missing };
+    let errors = [
+        code_and_reason(client.get_trip(get).await),
+        code_and_reason(client.list_trip_events(list_events).await),
+        code_and_reason(client.accept_offer(accept_missing).await),
+    ];
     assert_eq!(
-        code_and_reason(
-            client
-                .get_trip(proto::GetTripRequest {
-                    name: missing.clone()
-                })
-                .await
-        ),
-        is(Code::NotFound, "TRIP_NOT_FOUND")
-    );
-    assert_eq!(
-        code_and_reason(
-            client
-                .list_trip_events(proto::ListTripEventsRequest {
-                    name: missing.clone()
-                })
-                .await
-        ),
-        is(Code::NotFound, "TRIP_NOT_FOUND")
-    );
-    assert_eq!(
-        code_and_reason(
-            client
-                .accept_offer(proto::AcceptOfferRequest {
-                    name: missing,
-                    ..accept(1, 1)
-                })
-                .await
-        ),
-        is(Code::NotFound, "TRIP_NOT_FOUND")
+        errors,
+        ["TRIP_NOT_FOUND"; 3].map(|reason| is(Code::NotFound, reason))
     );
     assert_eq!(
         code_and_reason(client.accept_offer(accept(2, 1)).await),
@@ -73,38 +54,17 @@ async fn every_error_has_its_reason_code() {
         is(Code::InvalidArgument, "REQUEST_ID_REUSED")
     );
 
-    let no_show = proto::ReportNoShowRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(1).name(),
-        evidence: None,
-    };
+    let no_show = no_show_request(&name, 1);
     assert_eq!(
         code_and_reason(client.report_no_show(no_show).await),
         is(Code::FailedPrecondition, "NOT_ARRIVED")
     );
-    let far = proto::ArriveTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(1).name(),
-        position: Some(LatLng {
-            lat_e7: 0,
-            lon_e7: 0,
-        }),
-        accuracy_m: 0,
-        tap_time: None,
-    };
+    let far = arrive_request(&name, 1, Some(LatLng::default()));
     assert_eq!(
         code_and_reason(client.arrive_trip(far).await),
         is(Code::FailedPrecondition, "TOO_FAR_FROM_PICKUP")
     );
-    let foreign = proto::CancelTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        reason: proto::CancelReason::ChangedMind.into(),
-        by: Some(proto::cancel_trip_request::By::Rider(rider(2).name())),
-        evidence: None,
-    };
+    let foreign = cancel_request(&name, 2);
     assert_eq!(
         code_and_reason(client.cancel_trip(foreign).await),
         is(Code::PermissionDenied, "NOT_YOUR_TRIP")
@@ -186,124 +146,39 @@ async fn an_invalid_field_is_named_in_the_error() {
         assert_eq!(status::reason(&status).as_deref(), Some("FIELD_INVALID"));
         status.message().split(':').next().unwrap().to_owned()
     };
-    let offer = || offer_request(&name, 1);
+
     macro_rules! bad {
         ($method:ident, $request:expr) => {
             field(client.$method($request).await.map(|_| ()))
         };
     }
-    assert_eq!(
-        bad!(
-            get_trip,
-            proto::GetTripRequest {
-                name: String::new()
-            }
-        ),
-        "name"
-    );
-    assert_eq!(
-        bad!(
-            get_trip,
-            proto::GetTripRequest {
-                name: rider(1).name()
-            }
-        ),
-        "name"
-    );
-    assert_eq!(
-        bad!(
-            offer_trip,
-            proto::OfferTripRequest {
-                request_id: String::new(),
-                ..offer()
-            }
-        ),
-        "request_id"
-    );
-    assert_eq!(
-        bad!(
-            offer_trip,
-            proto::OfferTripRequest {
-                request_id: "x".into(),
-                ..offer()
-            }
-        ),
-        "request_id"
-    );
-    assert_eq!(
-        bad!(
-            offer_trip,
-            proto::OfferTripRequest {
-                driver: rider(1).name(),
-                ..offer()
-            }
-        ),
-        "driver"
-    );
-    assert_eq!(
-        bad!(
-            offer_trip,
-            proto::OfferTripRequest {
-                decision: "why".into(),
-                ..offer()
-            }
-        ),
-        "decision"
-    );
-    assert_eq!(
-        bad!(
-            offer_trip,
-            proto::OfferTripRequest {
-                pickup_eta_s: -1,
-                ..offer()
-            }
-        ),
-        "pickup_eta_s"
-    );
-    assert_eq!(
-        bad!(
-            offer_trip,
-            proto::OfferTripRequest {
-                version: -1,
-                ..offer()
-            }
-        ),
-        "version"
-    );
-    let accept = proto::AcceptOfferRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(1).name(),
-        epoch: 0,
-    };
+    for name in [String::new(), rider(1).name()] {
+        let request = proto::GetTripRequest { name };
+        assert_eq!(bad!(get_trip, request.clone()), "name", "{request:?}");
+    }
+    let offers: [InvalidField<proto::OfferTripRequest>; 6] = [
+        ("request_id", |it| it.request_id.clear()),
+        ("request_id", |it| it.request_id = "x".into()),
+        ("driver", |it| it.driver = rider(1).name()),
+        ("decision", |it| it.decision = "why".into()),
+        ("pickup_eta_s", |it| it.pickup_eta_s = -1),
+        ("version", |it| it.version = -1),
+    ];
+    for (expected, change) in offers {
+        let mut request = offer_request(&name, 1);
+        change(&mut request);
+        assert_eq!(bad!(offer_trip, request.clone()), expected, "{request:?}");
+    }
+    let accept = accept_request(&name, 1, 0);
     assert_eq!(bad!(accept_offer, accept), "epoch");
-    let arrive = |position| proto::ArriveTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(1).name(),
-        position,
-        accuracy_m: 0,
-        tap_time: None,
-    };
+    let arrive = |position| arrive_request(&name, 1, position);
     assert_eq!(bad!(arrive_trip, arrive(None)), "position");
-    assert_eq!(
-        bad!(
-            arrive_trip,
-            arrive(Some(LatLng {
-                lat_e7: i32::MAX,
-                lon_e7: 0
-            }))
-        ),
-        "position"
-    );
-    let start = proto::StartTripRequest {
-        name: name.clone(),
-        request_id: id(),
-        driver: driver(1).name(),
-        start_code: "12a4".into(),
-        evidence: None,
-        tap_time: None,
+    let off_earth = LatLng {
+        lat_e7: i32::MAX,
+        lon_e7: 0,
     };
+    assert_eq!(bad!(arrive_trip, arrive(Some(off_earth))), "position");
+    let start = start_request(&name, 1, "12a4".into());
     assert_eq!(bad!(start_trip, start), "start_code");
     let cancel = |by, reason: i32| proto::CancelTripRequest {
         name: name.clone(),
@@ -358,60 +233,23 @@ async fn an_invalid_field_is_named_in_the_error() {
         note: " ".into(),
     };
     assert_eq!(bad!(force_end_trip, end), "note");
-    let list = proto::ListTripsRequest::default;
-    assert_eq!(
-        bad!(
-            list_trips,
-            proto::ListTripsRequest {
-                city: "San Francisco".into(),
-                ..list()
-            }
-        ),
-        "city"
-    );
-    assert_eq!(
-        bad!(
-            list_trips,
-            proto::ListTripsRequest {
-                states: vec![0],
-                ..list()
-            }
-        ),
-        "states"
-    );
-    assert_eq!(
-        bad!(
-            list_trips,
-            proto::ListTripsRequest {
-                page_size: -1,
-                ..list()
-            }
-        ),
-        "page_size"
-    );
-    assert_eq!(
-        bad!(
-            list_trips,
-            proto::ListTripsRequest {
-                page_token: "2".into(),
-                ..list()
-            }
-        ),
-        "page_token"
-    );
+    let lists: [InvalidField<proto::ListTripsRequest>; 4] = [
+        ("city", |it| it.city = "San Francisco".into()),
+        ("states", |it| it.states = vec![0]),
+        ("page_size", |it| it.page_size = -1),
+        ("page_token", |it| it.page_token = "2".into()),
+    ];
+    for (expected, change) in lists {
+        let mut request = proto::ListTripsRequest::default();
+        change(&mut request);
+        assert_eq!(bad!(list_trips, request), expected);
+    }
     for micros in [i64::MIN / 2, -1, 253_402_300_800_000_000, i64::MAX] {
-        let page_token = format!("{micros}.{}", Uuid::new_v4());
-        assert_eq!(
-            bad!(
-                list_trips,
-                proto::ListTripsRequest {
-                    page_token,
-                    ..list()
-                }
-            ),
-            "page_token",
-            "{micros}"
-        );
+        let request = proto::ListTripsRequest {
+            page_token: format!("{micros}.{}", Uuid::new_v4()),
+            ..Default::default()
+        };
+        assert_eq!(bad!(list_trips, request), "page_token", "{micros}");
     }
     service.stop().await;
 }

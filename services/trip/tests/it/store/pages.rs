@@ -2,12 +2,13 @@
 
 use hexcab_pg::{Pg, PgConfig};
 use hexcab_trip::store::TripFilter;
-use hexcab_types::Page;
+use hexcab_types::{CityId, Page};
 
 use super::*;
 
 #[tokio::test]
 async fn pages_list_every_trip_once_newest_first() {
+    type Narrow = fn(&mut TripFilter);
     let store = Store::new().await;
     let mut made = Vec::new();
     for n in 1..=7 {
@@ -48,76 +49,25 @@ async fn pages_list_every_trip_once_newest_first() {
     sorted.sort();
     assert_eq!(sorted, made);
 
-    let list = async |filter: TripFilter| ids(&store.trips.list(&filter).await.unwrap().0).len();
-    let all = || TripFilter {
-        page: Page::first(100),
-        ..TripFilter::default()
-    };
-    assert_eq!(
-        list(TripFilter {
-            rider: Some(rider(3)),
-            ..all()
-        })
-        .await,
-        1
-    );
-    assert_eq!(
-        list(TripFilter {
-            rider: Some(rider(2)),
-            ..all()
-        })
-        .await,
-        1
-    );
-    assert_eq!(
-        list(TripFilter {
-            driver: Some(driver(1)),
-            ..all()
-        })
-        .await,
-        1
-    );
-    assert_eq!(
-        list(TripFilter {
-            driver: Some(driver(2)),
-            ..all()
-        })
-        .await,
-        1
-    );
-    assert_eq!(
-        list(TripFilter {
-            driver: Some(driver(3)),
-            ..all()
-        })
-        .await,
-        0
-    );
-    assert_eq!(
-        list(TripFilter {
-            states: vec!["REQUESTED", "OFFERED"],
-            ..all()
-        })
-        .await,
-        6
-    );
-    let city = |name: &str| Some(hexcab_types::CityId::new(name).unwrap());
-    assert_eq!(
-        list(TripFilter {
-            city: city("sf"),
-            ..all()
-        })
-        .await,
-        7
-    );
-    assert_eq!(
-        list(TripFilter {
-            city: city("nyc"),
-            ..all()
-        })
-        .await,
-        0
-    );
+    let cases: [(Narrow, usize); 8] = [
+        (|it| it.rider = Some(rider(3)), 1),
+        (|it| it.rider = Some(rider(2)), 1),
+        (|it| it.driver = Some(driver(1)), 1),
+        (|it| it.driver = Some(driver(2)), 1),
+        (|it| it.driver = Some(driver(3)), 0),
+        (|it| it.states = vec!["REQUESTED", "OFFERED"], 6),
+        (|it| it.city = Some(CityId::new("sf").unwrap()), 7),
+        (|it| it.city = Some(CityId::new("nyc").unwrap()), 0),
+    ];
+    for (narrow, expected) in cases {
+        let mut filter = TripFilter {
+            page: Page::first(100),
+            ..TripFilter::default()
+        };
+        narrow(&mut filter);
+        let (found, _) = store.trips.list(&filter).await.unwrap();
+        assert_eq!(found.len(), expected, "{filter:?}");
+    }
 }
 
 /// Copies the only trip a thousand times.
@@ -142,7 +92,7 @@ async fn the_present_trip_of_a_person_is_found_without_reading_their_earlier_one
     store
         .execute_all(ended, [start_ride(driver(1)), complete])
         .await;
-    sqlx::raw_sql(COPY).execute(store.pg.pool()).await.unwrap();
+    store.run_sql(COPY).await;
     let present = store.en_route(1).await.id;
 
     // Postgres counts the rows that a transaction reads. All reads use the only connection, and so

@@ -6,43 +6,21 @@ use super::*;
 async fn the_same_key_always_gets_the_same_answer() {
     let store = Store::new().await;
     let create = key();
-    let offer = key();
-    let too_early = key();
+    let offer_key = key();
+    let arrive_key = key();
     let new = new_trip(rider(1));
     let trip = store.trips.create(create, new.clone()).await.unwrap();
-    let offered = store
-        .trips
-        .execute(offer, trip.id, offer_to(driver(1)))
-        .await
-        .unwrap();
-    let refused = state_or_reason(
-        &store
-            .trips
-            .execute(too_early, trip.id, arrive(driver(1)))
-            .await,
-    );
+    let offer = || store.trips.execute(offer_key, trip.id, offer_to(driver(1)));
+    let too_early = || store.trips.execute(arrive_key, trip.id, arrive(driver(1)));
+    let offered = offer().await.unwrap();
+    let refused = state_or_reason(&too_early().await);
     store.execute_all(trip.id, [accept(driver(1), 1)]).await;
     store.advance(100_000);
     assert_eq!(store.trips.create(create, new).await.unwrap(), trip);
-    assert_eq!(
-        store
-            .trips
-            .execute(offer, trip.id, offer_to(driver(1)))
-            .await
-            .unwrap(),
-        offered
-    );
+    assert_eq!(offer().await.unwrap(), offered);
     // The driver could arrive now, but this request was already refused.
     assert_eq!(refused, "OFFER_NOT_ACCEPTED");
-    assert_eq!(
-        state_or_reason(
-            &store
-                .trips
-                .execute(too_early, trip.id, arrive(driver(1)))
-                .await
-        ),
-        refused
-    );
+    assert_eq!(state_or_reason(&too_early().await), refused);
     assert_eq!(events_of(&store, trip.id).await.len(), 3);
 }
 
@@ -51,19 +29,13 @@ async fn the_same_key_with_another_body_is_refused() {
     let store = Store::new().await;
     let trip = store.request(1).await;
     let first = key();
-    store
-        .trips
-        .execute(first, trip.id, offer_to(driver(1)))
-        .await
-        .unwrap();
+    let offer = |key, n| store.trips.execute(key, trip.id, offer_to(driver(n)));
+    offer(first, 1).await.unwrap();
     let other = RequestKey {
         body_hash: [8; 32],
         ..first
     };
-    let refused = store
-        .trips
-        .execute(other, trip.id, offer_to(driver(2)))
-        .await;
+    let refused = offer(other, 2).await;
     assert!(
         matches!(refused, Err(ExecuteError::Pg(PgError::RequestIdReused))),
         "{refused:?}"
@@ -75,30 +47,12 @@ async fn a_refusal_by_a_constraint_is_stored_for_repeated_requests() {
     let store = Store::new().await;
     let busy = store.offered(1).await;
     let other = store.request(2).await;
+    let offer = |key| store.trips.execute(key, other.id, offer_to(driver(1)));
     let first = key();
-    assert_eq!(
-        state_or_reason(
-            &store
-                .trips
-                .execute(first, other.id, offer_to(driver(1)))
-                .await
-        ),
-        "DRIVER_BUSY"
-    );
+    assert_eq!(state_or_reason(&offer(first).await), "DRIVER_BUSY");
     store.execute_all(busy.id, [decline(driver(1), 1)]).await;
-    assert_eq!(
-        state_or_reason(
-            &store
-                .trips
-                .execute(first, other.id, offer_to(driver(1)))
-                .await
-        ),
-        "DRIVER_BUSY"
-    );
-    assert_eq!(
-        state_or_reason(&store.execute(other.id, offer_to(driver(1))).await),
-        "OFFERED"
-    );
+    assert_eq!(state_or_reason(&offer(first).await), "DRIVER_BUSY");
+    assert_eq!(state_or_reason(&offer(key()).await), "OFFERED");
 }
 
 #[tokio::test]
@@ -136,17 +90,9 @@ async fn errors_are_not_stored_as_results() {
         pickup_eta_s: 1,
         pickup_distance_m: 1,
     };
-    assert_eq!(
-        state_or_reason(
-            &store
-                .trips
-                .execute(first, trip.id, Command::Offer(stale))
-                .await
-        ),
-        "TRIP_CHANGED"
-    );
-    assert_eq!(
-        state_or_reason(&store.trips.execute(first, trip.id, cancel(rider(1))).await),
-        "CANCELLED"
-    );
+    let send = async |command: Command| {
+        state_or_reason(&store.trips.execute(first, trip.id, command).await)
+    };
+    assert_eq!(send(Command::Offer(stale)).await, "TRIP_CHANGED");
+    assert_eq!(send(cancel(rider(1))).await, "CANCELLED");
 }

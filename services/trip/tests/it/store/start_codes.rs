@@ -7,14 +7,12 @@ use super::*;
 #[tokio::test]
 async fn ten_wrong_codes_lock_a_trip() {
     let store = Store::new().await;
-    let trip = store.offered(1).await.id;
-    store
-        .execute_all(trip, [accept(driver(1), 1), arrive(driver(1))])
-        .await;
+    let trip = store.arrived(1).await.id;
     let wrong = || Command::Start {
         driver: driver(1),
         code: Some(StartCode::from_number(1)),
     };
+    let send = async |command: Command| state_or_reason(&store.execute(trip, command).await);
     let retried = key();
     for _ in 0..3 {
         let result = store.trips.execute(retried, trip, wrong()).await;
@@ -25,17 +23,11 @@ async fn ten_wrong_codes_lock_a_trip() {
         );
     }
     for _ in 2..=10 {
-        assert_eq!(
-            state_or_reason(&store.execute(trip, wrong()).await),
-            "WRONG_START_CODE"
-        );
+        assert_eq!(send(wrong()).await, "WRONG_START_CODE");
     }
+    assert_eq!(send(wrong()).await, "START_CODE_LOCKED");
     assert_eq!(
-        state_or_reason(&store.execute(trip, wrong()).await),
-        "START_CODE_LOCKED"
-    );
-    assert_eq!(
-        state_or_reason(&store.execute(trip, start_ride(driver(1))).await),
+        send(start_ride(driver(1))).await,
         "START_CODE_LOCKED",
         "even the right one"
     );
@@ -46,10 +38,7 @@ async fn ten_wrong_codes_lock_a_trip() {
 #[tokio::test]
 async fn the_right_code_works_after_nine_wrong_ones() {
     let store = Store::new().await;
-    let trip = store.offered(1).await.id;
-    store
-        .execute_all(trip, [accept(driver(1), 1), arrive(driver(1))])
-        .await;
+    let trip = store.arrived(1).await.id;
     for n in 0..9 {
         let wrong = Command::Start {
             driver: driver(1),
