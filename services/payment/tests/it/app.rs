@@ -11,11 +11,11 @@ use hexcab_payment::{
     config::{Config, ProcessorConfig},
 };
 use hexcab_proto::payment::v1::{
-    AddCardRequest, AnswerState, ConfirmPayoutBatchRequest, CreatePayoutBatchRequest,
-    GetDriverStatementRequest, GetIntentRequest, GetPayoutFileRequest, GetTrialBalanceRequest,
-    IntentState, ListCardsRequest, ListIntentsRequest, PayDebtRequest, PaymentEvent, PayoutState,
-    RefundTripRequest, RemoveCardRequest, StatementKind, TipTripRequest,
-    debt_service_client::DebtServiceClient,
+    AccountBalance, AddCardRequest, AnswerState, ConfirmPayoutBatchRequest,
+    CreatePayoutBatchRequest, GetDriverStatementRequest, GetIntentRequest, GetPayoutFileRequest,
+    GetTrialBalanceRequest, Intent, IntentState, ListCardsRequest, ListIntentsRequest,
+    PayDebtRequest, PaymentEvent, PayoutState, RefundTripRequest, RemoveCardRequest, StatementKind,
+    TipTripRequest, debt_service_client::DebtServiceClient,
     payment_method_service_client::PaymentMethodServiceClient,
     payment_service_client::PaymentServiceClient, refund_trip_request::Earlier,
 };
@@ -24,7 +24,7 @@ use hexcab_types::EventId;
 use parking_lot::Mutex;
 use prost::Message as _;
 use serde_json::json;
-use tonic::{Code, transport::Channel};
+use tonic::{Code, Status, transport::Channel};
 
 use crate::{
     cards::{VISA, list_first_card},
@@ -104,19 +104,20 @@ impl Service {
         self.producer.publish(outgoing).await.unwrap();
     }
 
+    async fn intent(&self, trip: String) -> Result<Intent, Status> {
+        let mut client = self.client.clone();
+        let response = client.get_intent(GetIntentRequest { trip }).await?;
+        Ok(response.into_inner().intent.unwrap())
+    }
+
+    async fn trial_balance(&self, request: GetTrialBalanceRequest) -> Vec<AccountBalance> {
+        let response = self.client.clone().get_trial_balance(request).await;
+        response.unwrap().into_inner().accounts
+    }
+
     async fn until(&self, ride: &Ride, state: IntentState) {
         eventually(|| async {
-            let request = GetIntentRequest {
-                trip: ride.trip.name(),
-            };
-            let intent = self
-                .client
-                .clone()
-                .get_intent(request)
-                .await
-                .ok()?
-                .into_inner()
-                .intent?;
+            let intent = self.intent(ride.trip.name()).await.ok()?;
             (intent.state() == state).then_some(())
         })
         .await;
@@ -183,25 +184,16 @@ async fn trip_events_from_kafka_cause_payments_and_payment_events() {
         [("succeeded".to_owned(), 2_000)]
     );
 
-    let balance = service
-        .client
-        .clone()
-        .get_trial_balance(GetTrialBalanceRequest::default())
-        .await
-        .unwrap()
-        .into_inner();
+    let accounts = service
+        .trial_balance(GetTrialBalanceRequest::default())
+        .await;
     let posted = |account: &str| {
-        let found = balance
-            .accounts
-            .iter()
-            .find(|found| found.account == account);
+        let found = accounts.iter().find(|found| found.account == account);
         found.and_then(|found| found.posted.clone())
     };
     assert_eq!(posted("processor"), usd(-2_000));
     assert_eq!(posted(&driven.driver.name()), usd(1_400));
-    let sum = |of: fn(&hexcab_proto::payment::v1::AccountBalance) -> i64| {
-        balance.accounts.iter().map(of).sum::<i64>()
-    };
+    let sum = |of: fn(&AccountBalance) -> i64| accounts.iter().map(of).sum::<i64>();
     assert_eq!(
         sum(|account| account.posted.as_ref().unwrap().amount_minor),
         0
@@ -282,36 +274,17 @@ async fn intents_are_listed_in_pages_with_the_newest_first() {
         states: vec![IntentState::Captured.into()],
         ..ListIntentsRequest::default()
     };
-    assert!(
-        client
-            .list_intents(request)
-            .await
-            .unwrap()
-            .into_inner()
-            .intents
-            .is_empty()
-    );
+    let page = client.list_intents(request).await.unwrap().into_inner();
+    assert!(page.intents.is_empty());
 
-    let missing = client
-        .get_intent(GetIntentRequest {
-            trip: Ride::new().trip.name(),
-        })
-        .await
-        .unwrap_err();
+    let missing = service.intent(Ride::new().trip.name()).await.unwrap_err();
     assert_eq!(
         (missing.code(), status::reason(&missing).as_deref()),
         (Code::NotFound, Some("INTENT_NOT_FOUND"))
     );
-    let invalid = client
-        .get_intent(GetIntentRequest {
-            trip: "riders/x".into(),
-        })
-        .await
-        .unwrap_err();
-    assert_eq!(
-        (invalid.code(), status::reason(&invalid).as_deref()),
-        (Code::InvalidArgument, Some("FIELD_INVALID"))
-    );
+    let invalid = service.intent("riders/x".into()).await.unwrap_err();
+    assert_eq!(invalid.code(), Code::InvalidArgument);
+    assert_eq!(status::reason(&invalid).as_deref(), Some("FIELD_INVALID"));
 }
 
 fn id() -> String {
@@ -413,25 +386,15 @@ async fn refunds_tips_and_payouts_can_be_requested_over_grpc() {
         ..tip
     };
     let strangers = client.tip_trip(strangers).await.unwrap_err();
-    assert_eq!(
-        (strangers.code(), status::reason(&strangers).as_deref()),
-        (Code::PermissionDenied, Some("NOT_YOUR_TRIP"))
-    );
+    assert_eq!(strangers.code(), Code::PermissionDenied);
+    assert_eq!(status::reason(&strangers).as_deref(), Some("NOT_YOUR_TRIP"));
     let intent = eventually(|| async {
-        let trip = ride.trip.name();
-        let answer = service
-            .client
-            .clone()
-            .get_intent(GetIntentRequest { trip })
-            .await;
-        let intent = answer.ok()?.into_inner().intent?;
+        let intent = service.intent(ride.trip.name()).await.ok()?;
         (intent.charges.first()?.state() == AnswerState::Done).then_some(intent)
     })
     .await;
-    assert_eq!(
-        (intent.refunded.clone(), intent.charge.clone()),
-        (usd(500), usd(2_000))
-    );
+    assert_eq!(intent.refunded, usd(500));
+    assert_eq!(intent.charge, usd(2_000));
     assert_eq!(intent.refunds[0].state(), AnswerState::Done);
     assert_eq!(intent.refunds[0].driver_part, usd(350));
 
@@ -502,12 +465,7 @@ async fn refunds_tips_and_payouts_can_be_requested_over_grpc() {
             summed: false,
             without_settled,
         };
-        let accounts = client
-            .get_trial_balance(request)
-            .await
-            .unwrap()
-            .into_inner()
-            .accounts;
+        let accounts = service.trial_balance(request).await;
         let has = |kind| accounts.iter().any(|one| one.account.starts_with(kind));
         assert_eq!(has("riders/"), !without_settled);
         assert!(has("drivers/") && has("processor"));
@@ -516,12 +474,7 @@ async fn refunds_tips_and_payouts_can_be_requested_over_grpc() {
         summed: true,
         without_settled: false,
     };
-    let accounts = client
-        .get_trial_balance(summed)
-        .await
-        .unwrap()
-        .into_inner()
-        .accounts;
+    let accounts = service.trial_balance(summed).await;
     let names: Vec<&str> = accounts
         .iter()
         .map(|account| account.account.as_str())

@@ -9,23 +9,12 @@ use hexcab_proto::payment::v1::payment_event::Event;
 use hexcab_types::{Currency, Money};
 use serde_json::json;
 
-use crate::rig::{Ride, Rig, TRACEPARENT, refund_terms, request_key, usd};
-
-fn balances<const N: usize>(all: [(&str, (i64, i64)); N]) -> BTreeMap<String, (i64, i64)> {
-    all.into_iter()
-        .map(|(account, balance)| (account.to_owned(), balance))
-        .collect()
-}
-
-fn one(status: &str, received: i64) -> Vec<(String, i64)> {
-    vec![(status.to_owned(), received)]
-}
+use crate::rig::{Ride, Rig, TRACEPARENT, balances, refund_terms, usd};
 
 #[tokio::test]
 async fn a_completed_trip_is_held_captured_and_posted_to_the_ledger() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     assert_eq!(
         rig.intent(&ride).await.state,
         State::RequiresHold,
@@ -38,17 +27,13 @@ async fn a_completed_trip_is_held_captured_and_posted_to_the_ledger() {
 
     rig.run_due_steps().await;
     assert!(matches!(rig.intent(&ride).await.state, State::Held(_)));
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        one("requires_capture", 0)
-    );
+    rig.assert_payment(&ride, "requires_capture", 0).await;
 
-    rig.deliver(&ride.completed(2_000)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed(2_000)).await;
     assert!(
         matches!(rig.intent(&ride).await.state, State::Captured { taken, .. } if taken.captured.minor == 2_000)
     );
-    assert_eq!(rig.sandbox.payments(&ride).await, one("succeeded", 2_000));
+    rig.assert_payment(&ride, "succeeded", 2_000).await;
     let expected = balances([
         ("processor", (-2_000, 0)),
         ("driver", (1_400, 0)),
@@ -78,20 +63,12 @@ async fn a_completed_trip_is_held_captured_and_posted_to_the_ledger() {
 #[tokio::test]
 async fn only_the_charge_is_captured_when_the_hold_is_higher() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed(1_800)).await;
-    rig.run_due_steps().await;
-    assert_eq!(rig.sandbox.payments(&ride).await, one("succeeded", 1_800));
+    let ride = rig.completed_ride(1_800).await;
+    rig.assert_payment(&ride, "succeeded", 1_800).await;
     let balances = rig.balances(&ride).await;
-    assert_eq!(
-        (
-            balances["processor"],
-            balances["driver"],
-            balances["platform:revenue"]
-        ),
-        ((-1_800, 0), (1_400, 0), (250, 0))
-    );
+    assert_eq!(balances["processor"], (-1_800, 0));
+    assert_eq!(balances["driver"], (1_400, 0));
+    assert_eq!(balances["platform:revenue"], (250, 0));
 }
 
 #[tokio::test]
@@ -99,8 +76,7 @@ async fn a_declined_hold_is_published_and_final() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     rig.sandbox.add_fault(json!({"kind": "decline", "rider": ride.rider.to_string(), "code": "insufficient_funds"})).await;
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.requested()).await;
     assert_eq!(
         rig.intent(&ride).await.state,
         State::Declined {
@@ -114,8 +90,7 @@ async fn a_declined_hold_is_published_and_final() {
     };
     assert_eq!(declined.code, "insufficient_funds");
 
-    rig.deliver(&ride.cancelled(0)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.cancelled(0)).await;
     assert_eq!(
         rig.intent(&ride).await.state,
         State::Declined {
@@ -124,10 +99,8 @@ async fn a_declined_hold_is_published_and_final() {
         }
     );
     assert_eq!(rig.published_kinds(&ride).await, ["HoldDeclined"]);
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        one("requires_payment_method", 0)
-    );
+    rig.assert_payment(&ride, "requires_payment_method", 0)
+        .await;
     assert_eq!(
         rig.balances(&ride).await,
         BTreeMap::new(),
@@ -148,8 +121,7 @@ async fn declined(end: impl Fn(&Ride) -> hexcab_bus::Incoming, before: bool) -> 
     if before {
         rig.run_due_steps().await;
     }
-    rig.deliver(&end(&ride)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&end(&ride)).await;
     (rig, ride)
 }
 
@@ -168,17 +140,12 @@ async fn after_a_declined_hold_the_driver_is_paid_and_the_rider_has_a_debt() {
             ("platform:tax", (150, 0)),
         ]);
         assert_eq!(rig.balances(&ride).await, expected, "before: {before}");
-        assert_eq!(
-            rig.published_kinds(&ride).await,
-            ["HoldDeclined", "DebtIncurred"]
-        );
-        assert_eq!(
-            rig.sandbox.payments(&ride).await,
-            one("requires_payment_method", 0)
-        );
+        rig.assert_published(&ride, &["HoldDeclined", "DebtIncurred"])
+            .await;
+        rig.assert_payment(&ride, "requires_payment_method", 0)
+            .await;
         assert_eq!(rig.unfinished_steps().await, 0);
-        rig.deliver(&ride.completed(2_000)).await;
-        rig.run_due_steps().await;
+        rig.deliver_and_run(&ride.completed(2_000)).await;
         assert_eq!(
             rig.balances(&ride).await,
             expected,
@@ -201,8 +168,7 @@ async fn only_the_worker_with_the_lease_can_post_a_debt() {
     rig.sandbox
         .add_fault(json!({"kind": "decline", "rider": ride.rider.to_string()}))
         .await;
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.requested()).await;
     rig.deliver(&ride.completed(2_000)).await;
     let late = rig
         .intents
@@ -230,15 +196,13 @@ async fn a_trip_that_ends_without_a_charge_releases_the_hold() {
         (cancelled, cancelled.cancelled(0)),
         (expired, expired.expired()),
     ] {
-        rig.deliver(&ride.requested()).await;
-        rig.run_due_steps().await;
-        rig.deliver(&end).await;
-        rig.run_due_steps().await;
+        rig.deliver_and_run(&ride.requested()).await;
+        rig.deliver_and_run(&end).await;
         assert!(matches!(
             rig.intent(&ride).await.state,
             State::Voided { hold: Some(_) }
         ));
-        assert_eq!(rig.sandbox.payments(&ride).await, one("canceled", 0));
+        rig.assert_payment(&ride, "canceled", 0).await;
         assert_eq!(rig.published_kinds(&ride).await, ["HoldPlaced", "Voided"]);
     }
     let balances = rig.all_balances().await;
@@ -261,36 +225,30 @@ async fn a_trip_that_has_ended_without_a_charge_before_its_hold_is_never_held() 
     assert_eq!(rig.sandbox.payments(&cancelled).await, []);
     assert_eq!(rig.published_kinds(&cancelled).await, ["Voided"]);
     // The hold is needed for its increase.
-    assert_eq!(rig.sandbox.payments(&waited).await, one("canceled", 0));
+    rig.assert_payment(&waited, "canceled", 0).await;
     rig.assert_settled().await;
 }
 
 #[tokio::test]
 async fn a_cancellation_fee_is_captured_for_the_platform() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
-    rig.deliver(&ride.cancelled(500)).await;
-    rig.run_due_steps().await;
-    assert_eq!(rig.sandbox.payments(&ride).await, one("succeeded", 500));
+    let ride = rig.held().await;
+    rig.deliver_and_run(&ride.cancelled(500)).await;
+    rig.assert_payment(&ride, "succeeded", 500).await;
     let expected = balances([("processor", (-500, 0)), ("platform:revenue", (500, 0))]);
     assert_eq!(rig.balances(&ride).await, expected);
     let published = rig.published_events(&ride).await;
     let Some(Event::Captured(captured)) = &published[1].1.event else {
         panic!("{published:?}")
     };
-    assert_eq!(
-        (captured.driver_pay.clone(), captured.driver.as_str()),
-        (usd(0), "")
-    );
+    assert_eq!(captured.driver_pay, usd(0));
+    assert_eq!(captured.driver.as_str(), "");
 }
 
 #[tokio::test]
 async fn a_settlement_waits_until_the_hold_is_answered() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     rig.deliver(&ride.cancelled(0)).await;
     let hold = rig.intents.claim().await.unwrap().expect("the hold is due");
     assert_eq!(hold.step, Step::Hold(HoldStep::Place));
@@ -328,7 +286,7 @@ async fn concurrent_workers_hold_and_capture_each_trip_once() {
     for ride in &rides {
         rig.run_until(ride, |state| matches!(state, State::Captured { .. }))
             .await;
-        assert_eq!(rig.sandbox.payments(ride).await, one("succeeded", 2_000));
+        rig.assert_payment(ride, "succeeded", 2_000).await;
         assert_eq!(rig.published_kinds(ride).await, ["HoldPlaced", "Captured"]);
     }
     let sum: i64 = rig
@@ -343,8 +301,7 @@ async fn concurrent_workers_hold_and_capture_each_trip_once() {
 #[tokio::test]
 async fn the_steps_of_a_trip_belong_to_its_trace() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    rig.requested_ride().await;
     let claim = rig.intents.claim().await.unwrap().expect("the hold is due");
     assert_eq!(claim.traceparent.as_deref(), Some(TRACEPARENT));
 }
@@ -361,18 +318,15 @@ async fn every_currency_uses_its_own_minor_units() {
         let rig = Rig::start().await;
         let ride = Ride::new();
         for event in [ride.requested(), ride.completed(2_000)] {
-            rig.deliver(&Ride::in_currency(&event, currency)).await;
-            rig.run_due_steps().await;
+            rig.deliver_and_run(&Ride::in_currency(&event, currency))
+                .await;
         }
-        assert_eq!(rig.sandbox.payments(&ride).await, one("succeeded", 2_000));
+        rig.assert_payment(&ride, "succeeded", 2_000).await;
         let part = RefundTerms {
             amount: Some(Money::new(refund, currency)),
             ..refund_terms(None, true)
         };
-        rig.intents
-            .refund(&request_key(), ride.trip, &part)
-            .await
-            .unwrap();
+        rig.try_refund(&ride, &part).await.unwrap();
         rig.run_due_steps().await;
         assert_eq!(
             rig.balances(&ride).await,

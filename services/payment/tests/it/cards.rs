@@ -10,14 +10,12 @@ use hexcab_payment::{
     cards::checkout::CheckoutError, config::ProcessorConfig, database::RequestError,
     intents::domain::State, processor::http::HttpProcessor,
 };
-use hexcab_proto::trip::v1::TripEvent;
 use hexcab_testkit::eventually;
 use hexcab_types::{CardId, Currency, Money, RiderId};
-use prost::Message as _;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::rig::{RETURN_URL, Ride, Rig, TIMEOUT_MS, request_key, submit};
+use crate::rig::{RETURN_URL, Ride, Rig, TIMEOUT_MS, request_key, submit, with_trip};
 
 pub const VISA: &str = "4242424242424242";
 const MASTERCARD: &str = "5555555555554444";
@@ -60,14 +58,12 @@ async fn a_trip_is_paid_with_the_rider_s_default_card() {
     let [card] = &cards[..] else {
         panic!("{cards:?}")
     };
-    assert_eq!(
-        (card.brand.as_str(), card.last4.as_str()),
-        ("mastercard", "4444")
-    );
+    assert_eq!(card.brand.as_str(), "mastercard");
+    assert_eq!(card.last4.as_str(), "4444");
     assert!(card.is_default);
     rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed_with(2_500, 1_900)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed_with(2_500, 1_900))
+        .await;
     // The amount above the hold is charged to the same card.
     assert_eq!(charged_to(&rig, &ride).await, ["pm_card_mastercard"; 2]);
     let stranger = rig.completed_ride(2_000).await;
@@ -176,8 +172,7 @@ async fn a_removed_card_still_pays_for_its_trip_and_is_detached_afterwards() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     let first = rig.add_card(ride.rider, VISA).await.remove(0);
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.requested()).await;
     rig.add_card(ride.rider, MASTERCARD).await;
     rig.cards
         .remove_card(&request_key(), ride.rider, first.id)
@@ -191,15 +186,12 @@ async fn a_removed_card_still_pays_for_its_trip_and_is_detached_afterwards() {
         !checkout.detach_one().await.unwrap(),
         "the trip needs the card"
     );
-    rig.deliver(&ride.completed_with(2_500, 1_900)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed_with(2_500, 1_900))
+        .await;
     assert_eq!(charged_to(&rig, &ride).await, ["pm_card_visa"; 2]);
 
     let tip = Money::new(200, Currency::Usd);
-    let tip = rig
-        .intents
-        .tip(&request_key(), ride.trip, ride.rider, tip)
-        .await;
+    let tip = rig.try_tip(&ride, tip).await;
     tip.unwrap();
     rig.run_due_steps().await;
     let charged = charged_to(&rig, &ride).await;
@@ -264,12 +256,7 @@ async fn without_a_processor_no_card_pays() {
 
 /// The same event for a trip for which the rider chose this card.
 fn with_card(event: &Incoming, card: CardId) -> Incoming {
-    let mut body = TripEvent::decode(event.payload.clone()).unwrap();
-    body.after.as_mut().unwrap().card = card.name();
-    Incoming {
-        payload: body.encode_to_vec().into(),
-        ..event.clone()
-    }
+    with_trip(event, |trip| trip.card = card.name())
 }
 
 #[tokio::test]
@@ -284,8 +271,8 @@ async fn a_trip_is_paid_with_the_card_that_the_rider_chose_for_it() {
             rider,
             ..Ride::new()
         };
-        rig.deliver(&with_card(&ride.requested(), card)).await;
-        rig.run_due_steps().await;
+        rig.deliver_and_run(&with_card(&ride.requested(), card))
+            .await;
         charged_to(&rig, &ride).await
     };
     assert_eq!(ride(chosen.id).await, ["pm_card_mastercard"]);

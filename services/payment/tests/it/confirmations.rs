@@ -1,17 +1,12 @@
 //! Holds that the rider has to confirm for their bank (3-D Secure).
 
-use hexcab_bus::Incoming;
 use hexcab_payment::intents::{
     domain::{State, StepKind},
     store::Confirmation,
 };
-use hexcab_proto::{
-    payment::v1::payment_event::Event,
-    trip::v1::{Trip, TripEvent},
-};
-use prost::Message as _;
+use hexcab_proto::payment::v1::payment_event::Event;
 
-use crate::rig::{RETURN_URL, Ride, Rig, submit};
+use crate::rig::{RETURN_URL, Ride, Rig, submit, with_trip};
 
 /// The number of the test card that needs a confirmation of each payment.
 pub const MUST_CONFIRM: &str = "4000002760003184";
@@ -23,17 +18,14 @@ async fn unconfirmed() -> (Rig, Ride, Confirmation) {
     let rig = Rig::start().await;
     let ride = Ride::new();
     rig.add_card(ride.rider, MUST_CONFIRM).await;
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.requested()).await;
     let confirmation = rig.intent_with_details(&ride).await.details.confirmation;
     (rig, ride, confirmation.unwrap())
 }
 
 async fn time_is_over(rig: &Rig) {
-    sqlx::query("UPDATE confirmations SET expires_at = now() - interval '1 s'")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("UPDATE confirmations SET expires_at = now() - interval '1 s'")
+        .await;
 }
 
 #[tokio::test]
@@ -49,12 +41,10 @@ async fn a_rider_confirms_a_hold_on_the_page_of_their_bank() {
     assert_eq!(required.url, confirmation.url);
     let shown = submit(&confirmation.url, &[("answer", "yes")]).await;
     assert_eq!(shown.location.as_deref(), Some(RETURN_URL));
-    rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-        .await;
+    rig.run_until_held(&ride).await;
     let details = rig.intent_with_details(&ride).await.details;
     assert_eq!(details.confirmation, None);
-    rig.deliver(&ride.completed(2_000)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed(2_000)).await;
     let kinds = rig.published_kinds(&ride).await;
     assert_eq!(kinds, ["ConfirmationRequired", "HoldPlaced", "Captured"]);
     rig.assert_settled().await;
@@ -74,8 +64,7 @@ async fn a_refused_confirmation_declines_the_hold() {
 #[tokio::test]
 async fn a_hold_that_is_not_confirmed_in_time_is_declined_once() {
     let (rig, ride, confirmation) = unconfirmed().await;
-    rig.skip_retry_delays().await;
-    rig.run_due_steps().await;
+    rig.run_retries().await;
     let still = rig.intent_with_details(&ride).await.details.confirmation;
     assert_eq!(
         still.as_ref(),
@@ -102,8 +91,7 @@ async fn a_hold_that_is_not_confirmed_in_time_is_declined_once() {
 async fn a_waiting_fee_ends_with_an_unconfirmed_hold() {
     let (rig, ride, _) = unconfirmed().await;
     // The driver waited and started the ride before the rider has confirmed the hold.
-    rig.deliver(&ride.started(300)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.started(300)).await;
     time_is_over(&rig).await;
     rig.run_until(&ride, |state| matches!(state, State::Declined { .. }))
         .await;
@@ -135,16 +123,6 @@ async fn a_trip_that_is_cancelled_needs_no_confirmation() {
     rig.assert_settled().await;
 }
 
-/// The same event for a trip with other details.
-fn with_trip(event: &Incoming, change: impl FnOnce(&mut Trip)) -> Incoming {
-    let mut body = TripEvent::decode(event.payload.clone()).unwrap();
-    change(body.after.as_mut().unwrap());
-    Incoming {
-        payload: body.encode_to_vec().into(),
-        ..event.clone()
-    }
-}
-
 #[tokio::test]
 async fn rides_that_were_booked_ahead_or_by_an_operator_are_held_without_the_rider() {
     let rig = Rig::start().await;
@@ -164,8 +142,7 @@ async fn rides_that_were_booked_ahead_or_by_an_operator_are_held_without_the_rid
     let booked = with_trip(&phoned.requested(), |trip| {
         trip.booked_by = "operators/019b3f5c-0000-7000-8000-000000000001".into();
     });
-    rig.deliver(&booked).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&booked).await;
     let at_screen = rig.intent_with_details(&now).await.details;
     assert!(at_screen.confirmation.is_some());
     for ride in [ahead, phoned] {
@@ -186,14 +163,11 @@ async fn an_absent_rider_is_asked_only_after_their_bank_has_declined() {
         if is_answer_lost {
             rig.lose_answer(StepKind::Hold);
         }
-        rig.deliver(&booked).await;
-        rig.run_due_steps().await;
-        rig.skip_retry_delays().await;
-        rig.run_due_steps().await;
+        rig.deliver_and_run(&booked).await;
+        rig.run_retries().await;
         let confirmation = rig.intent_with_details(&ride).await.details.confirmation;
         submit(&confirmation.unwrap().url, &[("answer", "yes")]).await;
-        rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-            .await;
+        rig.run_until_held(&ride).await;
         let held = ("requires_capture".to_owned(), 0);
         assert_eq!(rig.sandbox.payments(&ride).await, [held], "one payment");
     }

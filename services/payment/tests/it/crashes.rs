@@ -8,12 +8,11 @@ use hexcab_payment::{
     processor::http::HttpProcessor,
 };
 use hexcab_testkit::ReservedPort;
-use hexcab_types::{Currency, Money};
 use tokio::sync::Notify;
 
 use crate::{
     faulty_processor::{FaultyProcessor, ProcessorFault},
-    rig::{Ride, Rig, refund_terms, request_key},
+    rig::{Ride, Rig, refund_terms},
 };
 
 /// Kills a worker after the processor has carried out the step, and before the answer is stored.
@@ -73,8 +72,7 @@ enum KillTime {
 }
 
 async fn ride_before(rig: &Rig, step: StepKind) -> Ride {
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     if step == StepKind::Hold {
         return ride;
     }
@@ -89,20 +87,12 @@ async fn ride_before(rig: &Rig, step: StepKind) -> Ride {
             assert!(rig.worker().work_once().await.unwrap());
         }
         StepKind::Refund | StepKind::Tip => {
-            rig.deliver(&ride.completed(2_000)).await;
-            rig.run_due_steps().await;
+            rig.deliver_and_run(&ride.completed(2_000)).await;
             if step == StepKind::Refund {
                 let terms = refund_terms(Some(700), true);
-                rig.intents
-                    .refund(&request_key(), ride.trip, &terms)
-                    .await
-                    .unwrap();
+                rig.try_refund(&ride, &terms).await.unwrap();
             } else {
-                let tip = Money::new(200, Currency::Usd);
-                rig.intents
-                    .tip(&request_key(), ride.trip, ride.rider, tip)
-                    .await
-                    .unwrap();
+                rig.tip(&ride, 200).await;
             }
         }
     }
@@ -157,8 +147,7 @@ async fn a_worker_can_be_killed_at_any_step_without_a_second_payment() {
 #[tokio::test]
 async fn a_worker_with_an_expired_lease_stores_nothing() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     let slow = rig.intents.claim().await.unwrap().expect("the hold is due");
     rig.expire_leases().await;
     let quick = rig
@@ -203,8 +192,7 @@ async fn a_worker_with_an_expired_lease_stores_nothing() {
 #[tokio::test]
 async fn an_unavailable_processor_only_delays_a_hold() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     let closed = ReservedPort::reserve();
     let nowhere = hexcab_payment::config::ProcessorConfig {
         url: format!("http://{}", closed.addr()),
@@ -213,6 +201,5 @@ async fn an_unavailable_processor_only_delays_a_hold() {
     let worker = rig.worker_with(Arc::new(HttpProcessor::new(&nowhere).unwrap()));
     assert!(worker.work_once().await.unwrap());
     assert!(matches!(rig.intent(&ride).await.state, State::Unknown(_)));
-    rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-        .await;
+    rig.run_until_held(&ride).await;
 }

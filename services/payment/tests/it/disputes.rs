@@ -3,14 +3,17 @@
 
 use hexcab_payment::{
     database::{RequestError, StoreError},
-    intents::{domain::refund::RefundRefusal, store::DisputeEffect},
+    intents::{
+        domain::{ProcessorId, refund::RefundRefusal},
+        store::DisputeEffect,
+    },
     processor::{Dispute, DisputeStatus, Processor as _},
     reconciler::finding::Kind,
     refusal::RequestRefusal,
 };
 use serde_json::json;
 
-use crate::rig::{Ride, Rig, refund_terms, request_key};
+use crate::rig::{Ride, Rig, refund_terms};
 
 /// Opens a dispute about the ride's payment and reads it from the processor.
 async fn disputed(rig: &Rig, ride: &Ride) -> Dispute {
@@ -23,11 +26,13 @@ async fn disputed(rig: &Rig, ride: &Ride) -> Dispute {
     rig.sandbox.processor().dispute(id).await.unwrap()
 }
 
-fn with_status(dispute: &Dispute, status: DisputeStatus) -> Dispute {
-    Dispute {
+/// Applies the dispute as if the processor reported it with this status.
+async fn report(rig: &Rig, dispute: &Dispute, status: DisputeStatus) -> DisputeEffect {
+    let reported = Dispute {
         status,
         ..dispute.clone()
-    }
+    };
+    rig.reports.dispute(&reported).await.unwrap()
 }
 
 async fn dispute_balances(rig: &Rig) -> (i64, i64, i64) {
@@ -50,11 +55,8 @@ async fn the_platform_bears_the_loss_of_a_lost_dispute() {
         DisputeEffect::Changed
     );
     assert_eq!(dispute_balances(&rig).await, (0, -2_000, 0));
-    let lost = with_status(&dispute, DisputeStatus::Lost);
-    assert_eq!(
-        rig.reports.dispute(&lost).await.unwrap(),
-        DisputeEffect::Changed
-    );
+    let effect = report(&rig, &dispute, DisputeStatus::Lost).await;
+    assert_eq!(effect, DisputeEffect::Changed);
     assert_eq!(dispute_balances(&rig).await, (0, 0, -2_000));
     assert_eq!(
         rig.balances(&ride).await["driver"],
@@ -79,10 +81,7 @@ async fn a_won_dispute_returns_the_money() {
     let ride = rig.completed_ride(2_000).await;
     let dispute = disputed(&rig, &ride).await;
     rig.reports.dispute(&dispute).await.unwrap();
-    rig.reports
-        .dispute(&with_status(&dispute, DisputeStatus::Won))
-        .await
-        .unwrap();
+    report(&rig, &dispute, DisputeStatus::Won).await;
     assert_eq!(dispute_balances(&rig).await, (-2_000, 0, 0));
     rig.assert_settled().await;
 }
@@ -101,10 +100,7 @@ async fn repeated_and_reordered_updates_of_a_dispute_are_posted_once() {
         let ride = rig.completed_ride(2_000).await;
         let dispute = disputed(&rig, &ride).await;
         for status in &updates {
-            rig.reports
-                .dispute(&with_status(&dispute, *status))
-                .await
-                .unwrap();
+            report(&rig, &dispute, *status).await;
         }
         let after = dispute_balances(&rig).await;
         let moved = (after.0 - before.0, after.1 - before.1, after.2 - before.2);
@@ -148,8 +144,7 @@ async fn the_money_follows_each_changed_decision_of_the_bank() {
         (Lost, (0, 0, -2_000)),
         (Won, (-2_000, 0, 0)),
     ] {
-        let reported = with_status(&dispute, status);
-        rig.reports.dispute(&reported).await.unwrap();
+        report(&rig, &dispute, status).await;
         assert_eq!(dispute_balances(&rig).await, expected, "{status:?}");
     }
     let known = rig.intent_with_details(&ride).await.details.disputes;
@@ -182,15 +177,8 @@ async fn operators_know_until_when_they_can_answer_a_dispute() {
     };
     rig.reports.dispute(&answered).await.unwrap();
     assert_eq!(known().await, None);
-    assert_eq!(
-        rig.reconciler()
-            .mismatches()
-            .open(None)
-            .await
-            .unwrap()
-            .len(),
-        1
-    );
+    let open = rig.reconciler().mismatches().open(None).await.unwrap();
+    assert_eq!(open.len(), 1);
     assert_eq!(dispute_balances(&rig).await, (0, -2_000, 0));
 }
 
@@ -199,24 +187,14 @@ async fn a_dispute_about_an_unknown_payment_is_ignored() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let dispute = disputed(&rig, &ride).await;
-    let other = Dispute {
-        payment: Some(hexcab_payment::intents::domain::ProcessorId(
-            "pi_other".into(),
-        )),
-        ..dispute.clone()
-    };
-    assert_eq!(
-        rig.reports.dispute(&other).await.unwrap(),
-        DisputeEffect::NotOurs
-    );
-    let none = Dispute {
-        payment: None,
-        ..dispute
-    };
-    assert_eq!(
-        rig.reports.dispute(&none).await.unwrap(),
-        DisputeEffect::NotOurs
-    );
+    for payment in [Some(ProcessorId("pi_other".into())), None] {
+        let other = Dispute {
+            payment,
+            ..dispute.clone()
+        };
+        let effect = rig.reports.dispute(&other).await.unwrap();
+        assert_eq!(effect, DisputeEffect::NotOurs, "{other:?}");
+    }
     assert_eq!(dispute_balances(&rig).await, (-2_000, 0, 0));
 }
 
@@ -226,18 +204,11 @@ async fn a_disputed_payment_cannot_be_refunded() {
     let ride = rig.completed_ride(2_000).await;
     let dispute = disputed(&rig, &ride).await;
     rig.reports.dispute(&dispute).await.unwrap();
-    let refund = async || match rig
-        .intents
-        .refund(&request_key(), ride.trip, &refund_terms(None, false))
-        .await
-    {
+    let refund = async || match rig.try_refund(&ride, &refund_terms(None, false)).await {
         Err(RequestError::Refused(RequestRefusal::Refund(refusal))) => refusal,
         other => panic!("{other:?}"),
     };
     assert_eq!(refund().await, RefundRefusal::Disputed);
-    rig.reports
-        .dispute(&with_status(&dispute, DisputeStatus::Lost))
-        .await
-        .unwrap();
+    report(&rig, &dispute, DisputeStatus::Lost).await;
     assert_eq!(refund().await, RefundRefusal::NothingTaken);
 }

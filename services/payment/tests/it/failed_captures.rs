@@ -5,7 +5,7 @@ use hexcab_payment::intents::domain::State;
 use hexcab_proto::payment::v1::payment_event::Event;
 use serde_json::json;
 
-use crate::rig::{Ride, Rig, usd};
+use crate::rig::{Ride, Rig, query_value, usd};
 
 #[tokio::test]
 async fn after_a_declined_capture_the_driver_is_paid_and_the_rider_has_a_debt() {
@@ -22,32 +22,24 @@ async fn after_a_declined_capture_the_driver_is_paid_and_the_rider_has_a_debt() 
     };
     assert_eq!((code.as_str(), owed.minor), ("expired_card", 2_000));
     let balances = rig.balances(&ride).await;
-    assert_eq!(
-        (
-            balances["rider"],
-            balances["driver"],
-            balances["platform:revenue"],
-            balances["platform:tax"]
-        ),
-        ((-2_000, 0), (1_400, 0), (450, 0), (150, 0))
-    );
+    assert_eq!(balances["rider"], (-2_000, 0));
+    assert_eq!(balances["driver"], (1_400, 0));
+    assert_eq!(balances["platform:revenue"], (450, 0));
+    assert_eq!(balances["platform:tax"], (150, 0));
     assert!(!balances.contains_key("processor"));
     let published = rig.published_events(&ride).await;
     let Some(Event::CaptureFailed(failed)) = &published[1].1.event else {
         panic!("{published:?}")
     };
-    assert_eq!(
-        (failed.owed.clone(), failed.driver_pay.clone()),
-        (usd(2_000), usd(1_400))
-    );
+    assert_eq!(failed.owed, usd(2_000));
+    assert_eq!(failed.driver_pay, usd(1_400));
     rig.assert_settled().await;
 }
 
 #[tokio::test]
 async fn storing_an_answer_is_retried_after_serialization_failures() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     // The first seven attempts fail, which is more than one call of the store makes.
     let others_win = "CREATE SEQUENCE tries;
         CREATE FUNCTION others_win() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -65,19 +57,14 @@ async fn storing_an_answer_is_retried_after_serialization_failures() {
     assert!(rig.worker().work_once().await.unwrap());
     assert!(matches!(rig.intent(&ride).await.state, State::Held(_)));
     assert_eq!(rig.unfinished_steps().await, 0);
-    let tries: i64 = sqlx::query_scalar("SELECT last_value FROM tries")
-        .fetch_one(rig.pg.pool())
-        .await
-        .unwrap();
+    let tries: i64 = query_value(&rig.pg, "SELECT last_value FROM tries").await;
     assert_eq!(tries, 8, "the trigger must have refused seven attempts");
 }
 
 #[tokio::test]
 async fn capturing_an_expired_hold_fails() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    let ride = rig.held().await;
     let id = rig.intent(&ride).await.state.hold().unwrap().id.clone();
     rig.sandbox
         .trigger(&format!("payment_intents/{id}/expire"), json!({}))
@@ -103,8 +90,7 @@ async fn a_failed_capture_is_final() {
     rig.run_until(&ride, State::is_terminal).await;
     let before = rig.intent(&ride).await;
     rig.deliver(&ride.completed(2_000)).await;
-    rig.deliver(&ride.cancelled(0)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.cancelled(0)).await;
     assert_eq!(rig.intent(&ride).await, before);
 }
 
@@ -132,19 +118,12 @@ async fn a_step_fails_when_the_processor_always_returns_an_error() {
 #[tokio::test]
 async fn a_no_show_fee_is_shared_with_the_driver() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.no_show(500, 350)).await;
-    rig.run_due_steps().await;
+    let ride = rig.requested_ride().await;
+    rig.deliver_and_run(&ride.no_show(500, 350)).await;
     let balances = rig.balances(&ride).await;
-    assert_eq!(
-        (
-            balances["processor"],
-            balances["driver"],
-            balances["platform:revenue"]
-        ),
-        ((-500, 0), (350, 0), (150, 0))
-    );
+    assert_eq!(balances["processor"], (-500, 0));
+    assert_eq!(balances["driver"], (350, 0));
+    assert_eq!(balances["platform:revenue"], (150, 0));
     let codes: Vec<String> = sqlx::query_scalar(
         "SELECT code::text FROM ledger.transfers WHERE credit = 'platform:revenue' AND kind = 'posted'",
     )
@@ -158,38 +137,25 @@ async fn a_no_show_fee_is_shared_with_the_driver() {
 #[tokio::test]
 async fn the_platform_pays_the_difference_when_the_price_is_below_the_drivers_pay() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed_with(1_000, 1_400)).await;
-    rig.run_due_steps().await;
+    let ride = rig.completed_ride_with(1_000, 1_400).await;
     let balances = rig.balances(&ride).await;
-    assert_eq!(
-        (
-            balances["processor"],
-            balances["driver"],
-            balances["platform:revenue"],
-            balances["platform:tax"]
-        ),
-        ((-1_000, 0), (1_400, 0), (-550, 0), (150, 0))
-    );
+    assert_eq!(balances["processor"], (-1_000, 0));
+    assert_eq!(balances["driver"], (1_400, 0));
+    assert_eq!(balances["platform:revenue"], (-550, 0));
+    assert_eq!(balances["platform:tax"], (150, 0));
     rig.assert_settled().await;
 }
 
 #[tokio::test]
 async fn the_driver_of_a_free_ride_is_paid() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed_with(0, 1_400)).await;
-    rig.run_due_steps().await;
+    let ride = rig.completed_ride_with(0, 1_400).await;
     assert!(matches!(
         rig.intent(&ride).await.state,
         State::Voided { .. }
     ));
     let balances = rig.balances(&ride).await;
-    assert_eq!(
-        (balances["driver"], balances["platform:revenue"]),
-        ((1_400, 0), (-1_400, 0))
-    );
+    assert_eq!(balances["driver"], (1_400, 0));
+    assert_eq!(balances["platform:revenue"], (-1_400, 0));
     rig.assert_settled().await;
 }

@@ -10,14 +10,11 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     faulty_processor::{FaultyProcessor, LostMessage, ProcessorFault},
-    rig::{Ride, Rig},
+    rig::{Ride, Rig, query_value},
 };
 
 async fn keys(rig: &Rig) -> i64 {
-    sqlx::query_scalar("SELECT count(*) FROM idempotency_keys")
-        .fetch_one(rig.sandbox.pg.pool())
-        .await
-        .unwrap()
+    query_value(&rig.sandbox.pg, "SELECT count(*) FROM idempotency_keys").await
 }
 
 #[tokio::test]
@@ -36,12 +33,8 @@ async fn a_hold_with_a_lost_answer_is_placed_once() {
         "no event is published before the result is known"
     );
 
-    rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-        .await;
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("requires_capture".to_owned(), 0)]
-    );
+    rig.run_until_held(&ride).await;
+    rig.assert_payment(&ride, "requires_capture", 0).await;
     assert_eq!(keys(&rig).await, 1);
 }
 
@@ -69,16 +62,12 @@ async fn a_capture_with_a_lost_answer_is_made_once() {
     let ride = Ride::new();
     rig.lose_answer(StepKind::Capture);
     rig.deliver(&ride.requested()).await;
-    rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-        .await;
+    rig.run_until_held(&ride).await;
     rig.deliver(&ride.completed(2_000)).await;
     rig.worker().work_once().await.unwrap();
     let lost = rig.intent(&ride).await.state;
     assert!(matches!(lost, State::Unknown(Unanswered::Capture(_))));
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("succeeded".to_owned(), 2_000)]
-    );
+    rig.assert_payment(&ride, "succeeded", 2_000).await;
     assert!(
         !rig.balances(&ride).await.contains_key("driver"),
         "nothing is posted before the result is known"
@@ -86,10 +75,7 @@ async fn a_capture_with_a_lost_answer_is_made_once() {
 
     rig.run_until(&ride, |state| matches!(state, State::Captured { .. }))
         .await;
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("succeeded".to_owned(), 2_000)]
-    );
+    rig.assert_payment(&ride, "succeeded", 2_000).await;
     assert_eq!(rig.published_kinds(&ride).await, ["HoldPlaced", "Captured"]);
     assert_eq!(rig.balances(&ride).await["processor"], (-2_000, 0));
 }
@@ -107,12 +93,8 @@ async fn a_lost_answer_is_found_after_the_processor_deleted_the_key() {
         .execute(rig.sandbox.pg.pool())
         .await
         .unwrap();
-    rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-        .await;
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("requires_capture".to_owned(), 0)]
-    );
+    rig.run_until_held(&ride).await;
+    rig.assert_payment(&ride, "requires_capture", 0).await;
 }
 
 #[tokio::test]
@@ -132,10 +114,7 @@ async fn a_hold_that_is_not_found_yet_is_sent_again_with_the_same_key() {
         matches!(rig.intent(&ride).await.state, State::Held(_)).then_some(())
     })
     .await;
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("requires_capture".to_owned(), 0)]
-    );
+    rig.assert_payment(&ride, "requires_capture", 0).await;
 }
 
 #[tokio::test]
@@ -144,18 +123,14 @@ async fn a_void_with_a_lost_answer_is_looked_up() {
     let ride = Ride::new();
     rig.lose_answer(StepKind::Void);
     rig.deliver(&ride.requested()).await;
-    rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-        .await;
+    rig.run_until_held(&ride).await;
     rig.deliver(&ride.cancelled(0)).await;
     rig.worker().work_once().await.unwrap();
     let lost = rig.intent(&ride).await.state;
     assert!(matches!(lost, State::Unknown(Unanswered::Void(_))));
     rig.run_until(&ride, |state| matches!(state, State::Voided { .. }))
         .await;
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("canceled".to_owned(), 0)]
-    );
+    rig.assert_payment(&ride, "canceled", 0).await;
 }
 
 #[tokio::test]
@@ -167,22 +142,12 @@ async fn a_lost_hold_request_is_sent_again_with_the_same_key() {
         .add_fault(json!({"kind": "error_500", "count": 2}))
         .await;
     rig.deliver(&ride.requested()).await;
-    rig.run_until(&ride, |state| matches!(state, State::Held(_)))
-        .await;
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("requires_capture".to_owned(), 0)]
-    );
+    rig.run_until_held(&ride).await;
+    rig.assert_payment(&ride, "requires_capture", 0).await;
     let intent = rig.intent(&ride).await;
-    let key: String = sqlx::query_scalar("SELECT key FROM idempotency_keys")
-        .fetch_one(rig.sandbox.pg.pool())
-        .await
-        .unwrap();
+    let key: String = query_value(&rig.sandbox.pg, "SELECT key FROM idempotency_keys").await;
     assert_eq!(key, format!("hexcab-{}-hold", intent.id));
-    let attempts: i32 = sqlx::query_scalar("SELECT attempts FROM work")
-        .fetch_one(rig.pg.pool())
-        .await
-        .unwrap();
+    let attempts: i32 = query_value(&rig.pg, "SELECT attempts FROM work").await;
     assert_eq!(attempts, 4, "one lost request, two errors, one success");
 }
 
@@ -196,9 +161,6 @@ async fn a_trip_that_ends_during_an_unknown_hold_is_voided_afterwards() {
     rig.deliver(&ride.cancelled(0)).await;
     rig.run_until(&ride, |state| matches!(state, State::Voided { .. }))
         .await;
-    assert_eq!(
-        rig.sandbox.payments(&ride).await,
-        [("canceled".to_owned(), 0)]
-    );
+    rig.assert_payment(&ride, "canceled", 0).await;
     assert_eq!(rig.published_kinds(&ride).await, ["HoldPlaced", "Voided"]);
 }

@@ -2,21 +2,18 @@
 
 use hexcab_chassis::Clock;
 use hexcab_payment::reconciler::mismatches::ResolveRequest;
-use hexcab_types::{Currency, Money};
 use uuid::Uuid;
 
 use crate::{
     reconcile::without_triggers,
-    rig::{Ride, Rig, migrated_database, refund_terms, request_key},
+    rig::{Ride, Rig, migrated_database},
 };
 
 /// The backup is older than the first event of every trip, as it is for a pre-booking.
 async fn restore(lost: Rig) -> Rig {
     let rig = Rig::with_database(migrated_database().await, lost.sandbox, Clock::system()).await;
-    sqlx::query("INSERT INTO restores VALUES (now(), now() - interval '1 day')")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("INSERT INTO restores VALUES (now(), now() - interval '1 day')")
+        .await;
     rig
 }
 
@@ -32,19 +29,12 @@ async fn drive(rig: &Rig, ride: &Ride, charge: i64) {
 }
 
 async fn refund(rig: &Rig, ride: &Ride, minor: i64) {
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(Some(minor), false))
-        .await
-        .unwrap();
+    rig.request_refund(ride, Some(minor), false).await;
     rig.finish_all_steps().await;
 }
 
 async fn tip(rig: &Rig, ride: &Ride, minor: i64) {
-    let amount = Money::new(minor, Currency::Usd);
-    rig.intents
-        .tip(&request_key(), ride.trip, ride.rider, amount)
-        .await
-        .unwrap();
+    rig.tip(ride, minor).await;
     rig.finish_all_steps().await;
 }
 
@@ -152,10 +142,8 @@ async fn the_first_comparison_reaches_back_to_the_backup_whatever_the_window() {
     let age = "UPDATE payment_intents SET created_at = now() - interval '20 days'";
     without_triggers(&lost.sandbox.pg, age).await;
     let rig = restore(lost).await;
-    sqlx::query("UPDATE restores SET backup_time = now() - interval '21 days'")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("UPDATE restores SET backup_time = now() - interval '21 days'")
+        .await;
     let first = rig.reconcile().await;
     assert_eq!(
         (first.tally.payments, first.open),

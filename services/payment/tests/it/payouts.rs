@@ -17,14 +17,7 @@ use prost::Message as _;
 use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
-use crate::rig::{Ride, Rig, refund_terms, request_key};
-
-const ALL_DRIVERS: PayoutRequest = PayoutRequest {
-    currency: Currency::Usd,
-    as_of: None,
-    minimum: None,
-    accounts: None,
-};
+use crate::rig::{ALL_DRIVERS, Ride, Rig, request_key};
 
 fn refused(answer: Result<Batch, RequestError>) -> PayoutRefusal {
     match answer {
@@ -42,11 +35,7 @@ fn amounts(batch: &Batch) -> BTreeMap<DriverId, i64> {
 }
 
 async fn ride_with_pay(rig: &Rig, due: i64) -> Ride {
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed_with(2_000, due)).await;
-    rig.run_due_steps().await;
-    ride
+    rig.completed_ride_with(2_000, due).await
 }
 
 #[tokio::test]
@@ -62,7 +51,7 @@ async fn a_preview_has_the_lines_of_the_next_batch_and_reserves_nothing() {
     assert_eq!(amounts(&preview), BTreeMap::from([(paid.driver, 1_400)]));
     assert_eq!(rig.balances(&paid).await["driver"], (1_400, 0));
 
-    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
+    let batch = rig.pay_out(request).await;
     assert_eq!(batch.lines, preview.lines);
     let afterwards = rig.payouts.preview_payout(request).await.unwrap();
     assert_eq!(afterwards.summary().unwrap().total.minor, 0);
@@ -84,11 +73,7 @@ async fn every_driver_who_is_owed_money_is_paid_once() {
             rig.deliver(&Ride::in_cash(&event)).await;
         }
     }
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), ALL_DRIVERS)
-        .await
-        .unwrap();
+    let batch = rig.pay_out(ALL_DRIVERS).await;
     let expected = BTreeMap::from([(one.driver, 1_400), (two.driver, 300)]);
     assert_eq!(amounts(&batch), expected);
     assert_eq!(
@@ -103,11 +88,7 @@ async fn every_driver_who_is_owed_money_is_paid_once() {
     );
 
     let failed = [(two.driver, "no such account".to_owned())];
-    let confirmed = rig
-        .payouts
-        .confirm(&request_key(), batch.id, &failed)
-        .await
-        .unwrap();
+    let confirmed = rig.confirm_payout(batch.id, &failed).await;
     let states: BTreeMap<DriverId, &LineState> = confirmed
         .lines
         .iter()
@@ -123,17 +104,11 @@ async fn every_driver_who_is_owed_money_is_paid_once() {
         (300, 0),
         "the failed payout is owed to the driver again"
     );
-    assert_eq!(
-        (balances["bank"], balances["platform:payouts"]),
-        ((1_400, 0), (0, 0))
-    );
+    assert_eq!(balances["bank"], (1_400, 0));
+    assert_eq!(balances["platform:payouts"], (0, 0));
     rig.assert_settled().await;
 
-    let next = rig
-        .payouts
-        .pay_out(&request_key(), ALL_DRIVERS)
-        .await
-        .unwrap();
+    let next = rig.pay_out(ALL_DRIVERS).await;
     assert_eq!(amounts(&next), BTreeMap::from([(two.driver, 300)]));
 }
 
@@ -207,17 +182,12 @@ async fn earnings_after_the_cutoff_are_paid_in_the_next_batch() {
         ..Ride::new()
     };
     rig.deliver(&later.requested()).await;
-    rig.deliver(&later.completed_with(2_000, 900)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&later.completed_with(2_000, 900)).await;
     let as_of = |at: Timestamp| PayoutRequest {
         as_of: Some(at),
         ..ALL_DRIVERS
     };
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), as_of(then))
-        .await
-        .unwrap();
+    let batch = rig.pay_out(as_of(then)).await;
     assert_eq!(amounts(&batch), BTreeMap::from([(ride.driver, 1_400)]));
     let ahead = then + std::time::Duration::from_secs(3_600);
     assert_eq!(
@@ -231,16 +201,13 @@ async fn a_refund_after_the_cutoff_reduces_the_payout() {
     let rig = Rig::start().await;
     let ride = ride_with_pay(&rig, 1_400).await;
     let then = hexcab_chassis::Clock::system().now();
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(Some(1_000), true))
-        .await
-        .unwrap();
+    rig.request_refund(&ride, Some(1_000), true).await;
     rig.run_due_steps().await;
     let request = PayoutRequest {
         as_of: Some(then),
         ..ALL_DRIVERS
     };
-    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
+    let batch = rig.pay_out(request).await;
     assert_eq!(
         amounts(&batch),
         BTreeMap::from([(ride.driver, 700)]),
@@ -259,7 +226,7 @@ async fn drivers_below_the_minimum_are_not_paid_yet() {
         ..ALL_DRIVERS
     };
     let request = minimum(901, Currency::Usd);
-    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
+    let batch = rig.pay_out(request).await;
     assert_eq!(amounts(&batch), BTreeMap::from([(rich.driver, 1_400)]));
     let euro = rig
         .payouts
@@ -280,11 +247,7 @@ async fn drivers_below_the_minimum_are_not_paid_yet() {
 async fn unknown_or_repeated_drivers_are_refused_in_a_confirmation() {
     let rig = Rig::start().await;
     let ride = ride_with_pay(&rig, 1_400).await;
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), ALL_DRIVERS)
-        .await
-        .unwrap();
+    let batch = rig.pay_out(ALL_DRIVERS).await;
     let failed = |driver| (driver, "x".to_owned());
     for lines in [
         vec![failed(Ride::new().driver)],
@@ -303,19 +266,12 @@ async fn the_payout_file_never_changes() {
         ride_with_pay(&rig, 1_400).await,
         ride_with_pay(&rig, 900).await,
     ];
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), ALL_DRIVERS)
-        .await
-        .unwrap();
+    let batch = rig.pay_out(ALL_DRIVERS).await;
     let file = batch.file().unwrap();
     let hash: [u8; 32] = Sha256::digest(file.as_bytes()).into();
     assert_eq!(hash, batch.sha256);
     let failed = [(rides[1].driver, "x".to_owned())];
-    rig.payouts
-        .confirm(&request_key(), batch.id, &failed)
-        .await
-        .unwrap();
+    rig.confirm_payout(batch.id, &failed).await;
     let read = rig.payouts.payout(batch.id).await.unwrap().unwrap();
     assert_eq!(read.file().unwrap(), file);
     assert_eq!(file.lines().count(), 4, "header, two lines, totals");
@@ -327,16 +283,9 @@ async fn the_payout_file_never_changes() {
 async fn events_are_published_when_a_batch_is_created_and_confirmed() {
     let rig = Rig::start().await;
     let ride = ride_with_pay(&rig, 1_400).await;
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), ALL_DRIVERS)
-        .await
-        .unwrap();
+    let batch = rig.pay_out(ALL_DRIVERS).await;
     let failed = [(ride.driver, "x".to_owned())];
-    rig.payouts
-        .confirm(&request_key(), batch.id, &failed)
-        .await
-        .unwrap();
+    rig.confirm_payout(batch.id, &failed).await;
     let published: Vec<Vec<u8>> =
         sqlx::query_scalar("SELECT payload FROM outbox WHERE subject = $1 ORDER BY seq")
             .bind(batch.id.name())
@@ -354,14 +303,9 @@ async fn events_are_published_when_a_batch_is_created_and_confirmed() {
     let Some(Event::PayoutBatchConfirmed(confirmed)) = &published[1].event else {
         panic!("{published:?}")
     };
-    assert_eq!(
-        (
-            confirmed.paid_lines,
-            confirmed.failed_lines,
-            published[1].version
-        ),
-        (0, 1, 2)
-    );
+    assert_eq!(confirmed.paid_lines, 0);
+    assert_eq!(confirmed.failed_lines, 1);
+    assert_eq!(published[1].version, 2);
 }
 
 #[tokio::test]
@@ -378,16 +322,9 @@ async fn a_batch_can_have_more_drivers_than_a_transfer_group() {
     .execute(rig.pg.pool())
     .await
     .unwrap();
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), ALL_DRIVERS)
-        .await
-        .unwrap();
+    let batch = rig.pay_out(ALL_DRIVERS).await;
     assert_eq!(batch.lines.len(), 150);
-    rig.payouts
-        .confirm(&request_key(), batch.id, &[])
-        .await
-        .unwrap();
+    rig.confirm_payout(batch.id, &[]).await;
     assert_eq!(
         rig.all_balances().await["bank"],
         (drivers * (drivers + 1) / 2, 0)

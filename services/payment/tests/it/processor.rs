@@ -13,20 +13,16 @@ use hexcab_payment::{
         RefundStatus, TimeRange, http::HttpProcessor, lists,
     },
 };
-use hexcab_types::{Currency, Money, Timestamp};
+use hexcab_types::Timestamp;
 use parking_lot::Mutex;
 use serde_json::json;
 use tokio::net::TcpListener;
 use tracing_subscriber::fmt::MakeWriter;
 use uuid::Uuid;
 
-use crate::rig::Sandbox;
+use crate::{reconcile::usd, rig::Sandbox};
 
-fn usd(minor: i64) -> Money {
-    Money::new(minor, Currency::Usd)
-}
-
-fn request(minor: i64) -> PaymentRequest {
+pub fn request(minor: i64) -> PaymentRequest {
     PaymentRequest {
         intent: Uuid::now_v7().into(),
         trip: Uuid::now_v7().into(),
@@ -51,15 +47,11 @@ async fn a_payment_can_be_held_incremented_captured_and_refunded() {
     let processor = sandbox.processor();
     let payment_request = request(2_000);
     let held = processor.hold("k-hold", &payment_request).await.unwrap();
-    assert_eq!(
-        (&held.status, held.amount),
-        (&PaymentStatus::Held, usd(2_000))
-    );
+    assert_eq!(held.status, PaymentStatus::Held);
+    assert_eq!(held.amount, usd(2_000));
     let label = held.label.clone().unwrap();
-    assert_eq!(
-        (label.purpose, label.key.as_str()),
-        (Purpose::Trip(payment_request.intent), "k-hold")
-    );
+    assert_eq!(label.purpose, Purpose::Trip(payment_request.intent));
+    assert_eq!(label.key.as_str(), "k-hold");
 
     let raised = processor
         .increment_authorization("k-raise", &held.id, usd(2_600))
@@ -173,30 +165,12 @@ async fn the_processors_lists_are_read_in_pages_and_by_time() {
         from: before - std::time::Duration::from_secs(60),
         until: before,
     };
-    assert!(
-        processor
-            .payments(earlier, None)
-            .await
-            .unwrap()
-            .items
-            .is_empty()
-    );
-    assert!(
-        processor
-            .refunds(earlier, None)
-            .await
-            .unwrap()
-            .items
-            .is_empty()
-    );
-    assert!(
-        processor
-            .disputes(earlier, None)
-            .await
-            .unwrap()
-            .items
-            .is_empty()
-    );
+    let payments = processor.payments(earlier, None).await.unwrap();
+    assert!(payments.items.is_empty());
+    let refunds = processor.refunds(earlier, None).await.unwrap();
+    assert!(refunds.items.is_empty());
+    let disputes = processor.disputes(earlier, None).await.unwrap();
+    assert!(disputes.items.is_empty());
 }
 
 #[tokio::test]
@@ -210,20 +184,12 @@ async fn declined_invalid_and_missing_payments_are_different_failures() {
         )
         .await;
     let declined = |code: &str| Failure::Declined { code: code.into() };
-    assert_eq!(
-        processor
-            .increment_authorization("r1", &held.id, usd(2_500))
-            .await,
-        Err(declined("insufficient_funds"))
-    );
+    let raise = |key, minor| processor.increment_authorization(key, &held.id, usd(minor));
+    let raised = raise("r1", 2_500).await;
+    assert_eq!(raised, Err(declined("insufficient_funds")));
     // The sandbox refuses this like a card that does not support increments, so it counts as
     // declined.
-    assert_eq!(
-        processor
-            .increment_authorization("r2", &held.id, usd(1))
-            .await,
-        Err(declined("raise_unavailable"))
-    );
+    assert_eq!(raise("r2", 1).await, Err(declined("raise_unavailable")));
     assert_eq!(processor.get(&held.id).await.unwrap().amount, usd(2_000));
     let missing = processor.get(&ProcessorId("pi_none".into())).await;
     assert!(matches!(missing, Err(Failure::Missing(_))), "{missing:?}");
@@ -306,25 +272,14 @@ async fn increments_and_captures_are_retried_with_a_new_key_after_a_stored_error
     }
     let unanswered =
         |answer: &Result<Payment, Failure>| matches!(answer, Err(Failure::Unanswered(_)));
-    let raise = ("r", usd(2_500));
-    let capture = ("c", usd(2_500));
-    assert!(unanswered(
-        &processor
-            .increment_authorization(raise.0, &held.id, raise.1)
-            .await
-    ));
-    let raised = processor
-        .increment_authorization(raise.0, &held.id, raise.1)
-        .await
-        .unwrap();
+    let amount = usd(2_500);
+    let raise = || processor.increment_authorization("r", &held.id, amount);
+    let capture = || processor.capture("c", &held.id, amount);
+    assert!(unanswered(&raise().await));
+    let raised = raise().await.unwrap();
     assert_eq!(raised.amount, usd(2_500));
-    assert!(unanswered(
-        &processor.capture(capture.0, &held.id, capture.1).await
-    ));
-    let taken = processor
-        .capture(capture.0, &held.id, capture.1)
-        .await
-        .unwrap();
+    assert!(unanswered(&capture().await));
+    let taken = capture().await.unwrap();
     assert_eq!(
         taken.status,
         PaymentStatus::Captured {

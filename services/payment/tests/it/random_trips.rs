@@ -3,9 +3,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use hexcab_payment::{
-    database::RequestError, intents::domain::StepKind, payouts::store::payouts::PayoutRequest,
-};
+use hexcab_payment::{database::RequestError, intents::domain::StepKind};
 use hexcab_testkit::ChaCha8Rng;
 use hexcab_types::{Currency, Money};
 use rand::{RngExt as _, seq::IndexedRandom as _};
@@ -14,7 +12,7 @@ use tokio::sync::Notify;
 
 use crate::{
     faulty_processor::{FaultyProcessor, LostMessage, ProcessorFault},
-    rig::{Ride, Rig, refund_terms, request_key},
+    rig::{ALL_DRIVERS, Ride, Rig, refund_terms},
 };
 
 const TRIPS: usize = 40;
@@ -64,16 +62,10 @@ async fn request_refund_or_tip(rig: &Rig, rng: &mut ChaCha8Rng, ride: &Ride) {
     let refused = if rng.random_bool(0.5) {
         let amount = rng.random_bool(0.7).then(|| rng.random_range(1..1_500));
         let request_refund_or_tip = refund_terms(amount, rng.random_bool(0.5));
-        rig.intents
-            .refund(&request_key(), ride.trip, &request_refund_or_tip)
-            .await
-            .err()
+        rig.try_refund(ride, &request_refund_or_tip).await.err()
     } else {
         let tip = Money::new(rng.random_range(1..500), Currency::Usd);
-        rig.intents
-            .tip(&request_key(), ride.trip, ride.rider, tip)
-            .await
-            .err()
+        rig.try_tip(ride, tip).await.err()
     };
     assert!(
         matches!(refused, None | Some(RequestError::Refused(_))),
@@ -145,21 +137,8 @@ async fn random_trips_leave_correct_balances() {
         -net_amount_at_processor(&rig).await
     );
 
-    let all_drivers = PayoutRequest {
-        currency: Currency::Usd,
-        as_of: None,
-        minimum: None,
-        accounts: None,
-    };
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), all_drivers)
-        .await
-        .unwrap();
-    rig.payouts
-        .confirm(&request_key(), batch.id, &[])
-        .await
-        .unwrap();
+    let batch = rig.pay_out(ALL_DRIVERS).await;
+    rig.confirm_payout(batch.id, &[]).await;
     let owed: i64 = balances
         .iter()
         .filter(|(account, balance)| account.starts_with("drivers/") && balance.0 > 0)

@@ -28,7 +28,7 @@ use hexcab_types::{BasisPoints, CityId, Currency, Money, Point, ProductId, Times
 use parking_lot::Mutex;
 use tonic::Request;
 
-use crate::rig::{Ride, Rig, refund_terms, request_key};
+use crate::rig::{Ride, Rig, query_value, refund_terms, request_key};
 
 /// What the other services would say about every ride of these tests: 18.50 and 1.50 tax.
 #[derive(Default)]
@@ -193,10 +193,7 @@ async fn a_receipt_has_extras_outside_its_tax_and_names_the_passenger_until_the_
     rig.cards.erase_rider(ride.rider).await.unwrap();
     let erased = receipt_of(&rig, &ride).await.unwrap();
     assert_eq!(lines(&erased), expected);
-    let stored: String = sqlx::query_scalar("SELECT to_jsonb(r)::text FROM receipts r")
-        .fetch_one(rig.pg.pool())
-        .await
-        .unwrap();
+    let stored: String = query_value(&rig.pg, "SELECT to_jsonb(r)::text FROM receipts r").await;
     assert!(
         !stored.contains("Berger") && !stored.contains("Hotel"),
         "{stored}"
@@ -234,14 +231,12 @@ async fn a_receipt_is_followed_by_credit_notes_and_a_tip() {
     assert_eq!(receipt.number, "SF-2026-000001");
     assert_eq!(lines(&receipt), [("base", 1_850), ("tax", 150)]);
     assert_eq!(minor(receipt.total.as_ref()), Some(2_000));
-    assert_eq!(
-        (receipt.tax_bp, minor(receipt.owed.as_ref())),
-        (811, Some(0))
-    );
+    assert_eq!(receipt.tax_bp, 811);
+    assert_eq!(minor(receipt.owed.as_ref()), Some(0));
     assert_eq!(receipt.route.as_ref().unwrap().line.len(), 2);
 
     let terms = refund_terms(Some(1_000), false);
-    let refunded = rig.intents.refund(&request_key(), ride.trip, &terms).await;
+    let refunded = rig.try_refund(&ride, &terms).await;
     refunded.unwrap();
     let key = request_key();
     let tip = rig.intents.tip(&key, ride.trip, ride.rider, money(300));
@@ -254,10 +249,8 @@ async fn a_receipt_is_followed_by_credit_notes_and_a_tip() {
     let [note] = &later.credit_notes[..] else {
         panic!("{later:?}")
     };
-    assert_eq!(
-        (&*note.number, minor(note.total.as_ref())),
-        ("SF-2026-000002", Some(-1_000))
-    );
+    assert_eq!(note.number, "SF-2026-000002");
+    assert_eq!(minor(note.total.as_ref()), Some(-1_000));
     let unchanged = proto::Receipt {
         tip: None,
         credit_notes: vec![],
@@ -286,10 +279,8 @@ async fn a_receipt_is_followed_by_credit_notes_and_a_tip() {
     let issued: Vec<_> = issued.collect();
     let numbers: Vec<&str> = issued.iter().map(|(_, issued)| &*issued.number).collect();
     assert_eq!(numbers, ["SF-2026-000001", "SF-2026-000002"]);
-    assert_eq!(
-        (&issued[0].0, &issued[0].1.page_path),
-        (&ride.rider.name(), &receipt.page_path)
-    );
+    assert_eq!(issued[0].0, ride.rider.name());
+    assert_eq!(issued[0].1.page_path, receipt.page_path);
 
     let request = ListReceiptsRequest {
         rider: ride.rider.name(),
@@ -397,10 +388,9 @@ async fn numbers_of_lost_receipts_are_not_used_again_after_a_restore() {
         let ride = cash_ride(&rig).await;
         issue_all(&rig).await;
         found.push(receipt_of(&rig, &ride).await.unwrap().number);
-        sqlx::query("INSERT INTO restores VALUES ('2026-12-22T04:15Z', '2026-12-22T03:15Z') ON CONFLICT DO NOTHING")
-            .execute(rig.pg.pool())
-            .await
-            .unwrap();
+        let restored = "INSERT INTO restores VALUES ('2026-12-22T04:15Z', '2026-12-22T03:15Z')
+                        ON CONFLICT DO NOTHING";
+        rig.execute(restored).await;
         manual.set(at(until));
     }
     assert_eq!(
@@ -465,10 +455,7 @@ async fn a_receipt_that_cannot_be_read_does_not_stop_others() {
     let refunded = rig.completed_ride(2_000).await;
     issue_all(&rig).await;
     let terms = refund_terms(Some(1_000), false);
-    let refund = rig
-        .intents
-        .refund(&request_key(), refunded.trip, &terms)
-        .await;
+    let refund = rig.try_refund(&refunded, &terms).await;
     refund.unwrap();
     rig.run_due_steps().await;
     let damage = "SET session_replication_role = replica;
@@ -481,10 +468,8 @@ async fn a_receipt_that_cannot_be_read_does_not_stop_others() {
 }
 
 async fn make_due(rig: &Rig) {
-    sqlx::query("UPDATE receipts SET due_at = now() WHERE number IS NULL")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("UPDATE receipts SET due_at = now() WHERE number IS NULL")
+        .await;
 }
 
 /// Several processes issue receipts at the same time, and some of their transactions fail after

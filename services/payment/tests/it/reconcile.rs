@@ -17,7 +17,7 @@ use std::sync::Arc;
 use hexcab_payment::{
     config::ReconcilerConfig,
     intents::domain::{ProcessorId, Purpose, State, StepKind},
-    processor::{PaymentRequest, Processor as _},
+    processor::Processor as _,
     reconciler::Run,
 };
 use hexcab_types::{Currency, Money, RequestId, RequestKey};
@@ -45,10 +45,8 @@ pub fn request() -> RequestKey {
 
 impl Rig {
     pub async fn held(&self) -> Ride {
-        let ride = Ride::new();
-        self.deliver(&ride.requested()).await;
-        self.run_until(&ride, |state| matches!(state, State::Held(_)))
-            .await;
+        let ride = self.requested_ride().await;
+        self.run_until_held(&ride).await;
         ride
     }
 
@@ -157,8 +155,8 @@ async fn matching_records_have_no_mismatch() {
     rig.deliver(&never.cancelled(0)).await;
     let cash = Ride::new();
     rig.deliver(&Ride::in_cash(&cash.requested())).await;
-    rig.deliver(&Ride::in_cash(&cash.completed(2_000))).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&Ride::in_cash(&cash.completed(2_000)))
+        .await;
     let disputed = rig.captured().await;
     let payment = rig.payment_of(&disputed).await;
     rig.sandbox
@@ -171,16 +169,11 @@ async fn matching_records_have_no_mismatch() {
     let unanswered = ("CHARGEBACK_UNANSWERED".to_owned(), subject, 1);
     assert_eq!(rig.open_mismatches().await, [unanswered]);
     let tally = run.tally;
-    assert_eq!(
-        (
-            tally.refunds,
-            tally.disputes,
-            tally.intents,
-            tally.found,
-            run.open
-        ),
-        (1, 1, 9, 1, 1)
-    );
+    assert_eq!(tally.refunds, 1);
+    assert_eq!(tally.disputes, 1);
+    assert_eq!(tally.intents, 9);
+    assert_eq!(tally.found, 1);
+    assert_eq!(run.open, 1);
     assert_eq!(
         tally.payments,
         6 + 1 + 1 + 1,
@@ -345,8 +338,7 @@ async fn expired_and_forgotten_holds_are_mismatches() {
     assert_eq!(stuck.len(), 2);
     assert!(stuck.contains(&format!("intent:{}", rig.intent(&left).await.id)));
     // The trip ends late.
-    rig.deliver(&left.completed(2_000)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&left.completed(2_000)).await;
     rig.reconcile().await;
     assert_eq!(
         rig.open_mismatches().await.len(),
@@ -382,14 +374,7 @@ async fn unfinished_steps_are_no_mismatch() {
 #[tokio::test]
 async fn an_unknown_payment_is_a_mismatch_after_the_grace_period() {
     let rig = Rig::start().await;
-    let orphan = PaymentRequest {
-        intent: Uuid::now_v7().into(),
-        trip: Uuid::now_v7().into(),
-        rider: Uuid::now_v7().into(),
-        card: None,
-        is_rider_present: true,
-        amount: usd(900),
-    };
+    let orphan = crate::processor::request(900);
     rig.sandbox
         .processor()
         .hold("orphan", &orphan)
@@ -452,8 +437,7 @@ async fn a_payment_that_changes_during_the_comparison_is_no_mismatch() {
     let trip_ends = async {
         loop {
             pause.read.notified().await;
-            rig.deliver(&ride.completed(2_000)).await;
-            rig.run_due_steps().await;
+            rig.deliver_and_run(&ride.completed(2_000)).await;
             pause.go_on.notify_one();
         }
     };
@@ -547,8 +531,7 @@ async fn payments_on_all_pages_and_older_open_ones_are_compared() {
 async fn the_reconciler_expects_the_keys_that_the_workers_use() {
     let rig = Rig::start().await;
     let ride = rig.held().await;
-    rig.deliver(&ride.completed(2_700)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed(2_700)).await;
     rig.refund(&ride, 2_500).await;
     rig.tip(&ride, 300).await;
     rig.run_due_steps().await;

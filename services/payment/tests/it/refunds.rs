@@ -31,11 +31,7 @@ fn refused(refusal: RefundRefusal) -> impl Fn(&RequestError) -> bool {
 async fn without_clawback_the_platform_pays_the_refund() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
-    let refunds = rig
-        .intents
-        .refund(&request_key(), ride.trip, &refund_terms(None, false))
-        .await
-        .unwrap();
+    let refunds = rig.request_refund(&ride, None, false).await;
     assert_eq!(refunds.len(), 1);
     assert_eq!(refunds[0].answer, AnswerState::Awaited);
     let before = rig.balances(&ride).await;
@@ -46,20 +42,16 @@ async fn without_clawback_the_platform_pays_the_refund() {
     );
     rig.run_due_steps().await;
     let balances = rig.balances(&ride).await;
-    assert_eq!(
-        (balances["driver"], balances["platform:revenue"]),
-        ((1_400, 0), (-1_400, 0))
-    );
+    assert_eq!(balances["driver"], (1_400, 0));
+    assert_eq!(balances["platform:revenue"], (-1_400, 0));
     for even in ["processor", "rider", "platform:tax"] {
         assert!(!balances.contains_key(even), "{even}: {balances:?}");
     }
     assert_eq!(refunds_at_processor(&rig, &ride).await, [2_000]);
     let state = rig.intent(&ride).await.state;
     assert_eq!(state.taken().map(|taken| taken.refunded.minor), Some(2_000));
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "Captured", "Refunded"]
-    );
+    rig.assert_published(&ride, &["HoldPlaced", "Captured", "Refunded"])
+        .await;
     rig.assert_settled().await;
 }
 
@@ -68,10 +60,7 @@ async fn partial_refunds_with_clawback_leave_all_balances_at_zero() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     for minor in [1, 333, 666, 999, 1] {
-        rig.intents
-            .refund(&request_key(), ride.trip, &refund_terms(Some(minor), true))
-            .await
-            .unwrap();
+        rig.request_refund(&ride, Some(minor), true).await;
         rig.run_due_steps().await;
     }
     assert!(
@@ -82,10 +71,7 @@ async fn partial_refunds_with_clawback_leave_all_balances_at_zero() {
         refunds_at_processor(&rig, &ride).await,
         [1, 333, 666, 999, 1]
     );
-    let again = rig
-        .intents
-        .refund(&request_key(), ride.trip, &refund_terms(None, true))
-        .await;
+    let again = rig.try_refund(&ride, &refund_terms(None, true)).await;
     assert!(refused(RefundRefusal::NothingTaken)(&again.unwrap_err()));
     rig.assert_settled().await;
 }
@@ -141,10 +127,7 @@ async fn repeating_a_refused_request_is_refused_again() {
     let first = rig.intents.refund(&key, ride.trip, &too_much).await;
     assert!(refused(RefundRefusal::MoreThanTaken)(&first.unwrap_err()));
     let all = refund_terms(None, false);
-    rig.intents
-        .refund(&request_key(), ride.trip, &all)
-        .await
-        .unwrap();
+    rig.try_refund(&ride, &all).await.unwrap();
     let again = rig.intents.refund(&key, ride.trip, &too_much).await;
     assert!(
         refused(RefundRefusal::MoreThanTaken)(&again.unwrap_err()),
@@ -184,15 +167,8 @@ async fn concurrent_refunds_cannot_exceed_the_captured_amount() {
 #[tokio::test]
 async fn a_refund_above_the_hold_includes_the_remainder() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed_with(2_500, 1_900)).await;
-    rig.run_due_steps().await;
-    let refunds = rig
-        .intents
-        .refund(&request_key(), ride.trip, &refund_terms(Some(2_300), false))
-        .await
-        .unwrap();
+    let ride = rig.completed_ride_with(2_500, 1_900).await;
+    let refunds = rig.request_refund(&ride, Some(2_300), false).await;
     let amounts: Vec<i64> = refunds.iter().map(|refund| refund.amount.minor).collect();
     assert_eq!(amounts, [2_000, 300]);
     rig.run_due_steps().await;
@@ -214,10 +190,7 @@ async fn a_refund_declined_by_the_processor_changes_no_balance() {
             json!({"kind": "decline", "on": "refund", "count": 1, "code": "lost_or_stolen_card"}),
         )
         .await;
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(None, false))
-        .await
-        .unwrap();
+    rig.request_refund(&ride, None, false).await;
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await, before);
     let refund = &rig.intent_with_details(&ride).await.details.refunds[0];
@@ -228,14 +201,9 @@ async fn a_refund_declined_by_the_processor_changes_no_balance() {
         ),
         "{refund:?}"
     );
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "Captured", "RefundFailed"]
-    );
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(None, false))
-        .await
-        .unwrap();
+    rig.assert_published(&ride, &["HoldPlaced", "Captured", "RefundFailed"])
+        .await;
+    rig.request_refund(&ride, None, false).await;
     rig.run_due_steps().await;
     assert_eq!(
         refunds_at_processor(&rig, &ride).await,
@@ -250,10 +218,7 @@ async fn a_refund_with_a_lost_answer_is_made_once() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     rig.lose_answer(StepKind::Refund);
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(Some(700), true))
-        .await
-        .unwrap();
+    rig.request_refund(&ride, Some(700), true).await;
     assert!(rig.worker().work_once().await.unwrap());
     assert_eq!(
         rig.intent_with_details(&ride).await.details.refunds[0].answer,
@@ -283,15 +248,10 @@ async fn cash_rides_and_unknown_trips_cannot_be_refunded() {
     for event in [cash.requested(), cash.completed(2_000)] {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
-    let refusal = rig
-        .intents
-        .refund(&request_key(), cash.trip, &refund_terms(None, false))
-        .await;
+    let refusal = rig.try_refund(&cash, &refund_terms(None, false)).await;
     assert!(refused(RefundRefusal::NothingTaken)(&refusal.unwrap_err()));
     assert!(matches!(
-        rig.intents
-            .refund(&request_key(), unknown.trip, &refund_terms(None, false))
-            .await,
+        rig.try_refund(&unknown, &refund_terms(None, false)).await,
         Err(RequestError::NoIntent)
     ));
 }

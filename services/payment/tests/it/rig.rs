@@ -11,15 +11,18 @@ use hexcab_payment::{
     cards::{checkout::Checkout, domain::card::Card, store::CardStore},
     commissions::store::CommissionStore,
     config::{Config, ProcessorConfig, ReconcilerConfig, cities::Cities},
-    database::{Database, Rules},
+    database::{Database, RequestError, Rules},
     intents::{
-        domain::{Intent, State, StepKind, refund::RefundTerms},
+        domain::{AdditionalCharge, Intent, Refund, State, StepKind, refund::RefundTerms},
         store::{IntentStore, IntentWithDetails, ProcessorReports},
         worker::Worker,
     },
     invoices::store::InvoiceStore,
     on_account::store::OnAccountStore,
-    payouts::store::PayoutStore,
+    payouts::{
+        domain::payout::Batch,
+        store::{PayoutStore, payouts::PayoutRequest},
+    },
     processor::{Processor, http::HttpProcessor},
     receipts::store::ReceiptStore,
     reconciler::Reconciler,
@@ -27,7 +30,7 @@ use hexcab_payment::{
 use hexcab_pg::Pg;
 use hexcab_proto::{common::v1::Money, convert, payment::v1::PaymentEvent, trip::v1 as trip};
 use hexcab_testkit::{TestDb, eventually};
-use hexcab_types::{Currency, DriverId, RequestKey, RiderId, TripId};
+use hexcab_types::{Currency, DriverId, PayoutId, RequestKey, RiderId, TripId};
 use prost::Message as _;
 use tokio::sync::Notify;
 use uuid::Uuid;
@@ -61,6 +64,13 @@ pub fn usd(amount_minor: i64) -> Option<Money> {
         currency_code: "USD".into(),
         amount_minor,
     })
+}
+
+/// Returns balances in the form of [`Rig::balances`].
+pub fn balances<const N: usize>(all: [(&str, (i64, i64)); N]) -> BTreeMap<String, (i64, i64)> {
+    all.into_iter()
+        .map(|(account, balance)| (account.to_owned(), balance))
+        .collect()
 }
 
 /// A ride for 20.00, of which the driver gets 14.00 and 1.50 is tax.
@@ -190,20 +200,12 @@ impl Ride {
     }
 
     pub fn paid_with(event: &Incoming, method: trip::PaymentMethod) -> Incoming {
-        let mut body = trip::TripEvent::decode(event.payload.clone()).unwrap();
-        if let Some(after) = &mut body.after {
-            after.payment_method = method.into();
-        }
-        Incoming {
-            payload: body.encode_to_vec().into(),
-            ..event.clone()
-        }
+        with_trip(event, |after| after.payment_method = method.into())
     }
 
     /// The same event with all amounts in another currency.
     pub fn in_currency(event: &Incoming, currency: Currency) -> Incoming {
-        let mut body = trip::TripEvent::decode(event.payload.clone()).unwrap();
-        if let Some(after) = &mut body.after {
+        with_trip(event, |after| {
             let amounts = [
                 &mut after.fare,
                 &mut after.driver_pay,
@@ -214,11 +216,7 @@ impl Ride {
             for amount in amounts.into_iter().flatten() {
                 amount.currency_code = currency.code().to_owned();
             }
-        }
-        Incoming {
-            payload: body.encode_to_vec().into(),
-            ..event.clone()
-        }
+        })
     }
 
     pub fn cancelled(&self, fee: i64) -> Incoming {
@@ -237,6 +235,16 @@ impl Ride {
             self.trip_state(),
             trip::trip_event::Event::Expired(trip::TripExpired {}),
         )
+    }
+}
+
+/// The same event for a trip with other details.
+pub fn with_trip(event: &Incoming, change: impl FnOnce(&mut trip::Trip)) -> Incoming {
+    let mut body = trip::TripEvent::decode(event.payload.clone()).unwrap();
+    change(body.after.as_mut().unwrap());
+    Incoming {
+        payload: body.encode_to_vec().into(),
+        ..event.clone()
     }
 }
 
@@ -500,8 +508,7 @@ impl Rig {
     /// Executes steps, retries included, until the intent has the expected state.
     pub async fn run_until(&self, ride: &Ride, is_expected: fn(&State) -> bool) -> Intent {
         eventually(|| async {
-            self.skip_retry_delays().await;
-            self.run_due_steps().await;
+            self.run_retries().await;
             Some(self.intent(ride).await).filter(|intent| is_expected(&intent.state))
         })
         .await
@@ -512,8 +519,7 @@ impl Rig {
     pub async fn finish_all_steps(&self) {
         eventually(|| async {
             self.expire_leases().await;
-            self.skip_retry_delays().await;
-            self.run_due_steps().await;
+            self.run_retries().await;
             (self.unfinished_steps().await == 0).then_some(())
         })
         .await;
@@ -611,6 +617,21 @@ impl Rig {
     }
 }
 
+pub const ALL_DRIVERS: PayoutRequest = PayoutRequest {
+    currency: Currency::Usd,
+    as_of: None,
+    minimum: None,
+    accounts: None,
+};
+
+/// Returns the value of a query with one row and one column.
+pub async fn query_value<T>(pg: &Pg, sql: &'static str) -> T
+where
+    T: for<'r> sqlx::Decode<'r, sqlx::Postgres> + sqlx::Type<sqlx::Postgres> + Send + Unpin,
+{
+    sqlx::query_scalar(sql).fetch_one(pg.pool()).await.unwrap()
+}
+
 pub fn request_key() -> RequestKey {
     RequestKey {
         id: Uuid::now_v7().into(),
@@ -647,13 +668,94 @@ impl Rig {
         self.cards.cards(rider).await.unwrap()
     }
 
-    /// Completes a ride at this price. It is paid by card and captured.
-    pub async fn completed_ride(&self, charge: i64) -> Ride {
+    /// Delivers an event and executes the steps that are due.
+    pub async fn deliver_and_run(&self, event: &Incoming) {
+        self.deliver(event).await;
+        self.run_due_steps().await;
+    }
+
+    /// Executes the due steps, including those that wait for a retry.
+    pub async fn run_retries(&self) {
+        self.skip_retry_delays().await;
+        self.run_due_steps().await;
+    }
+
+    pub async fn run_until_held(&self, ride: &Ride) -> Intent {
+        self.run_until(ride, |state| matches!(state, State::Held(_)))
+            .await
+    }
+
+    /// Requests a ride. Its hold is due, but not placed.
+    pub async fn requested_ride(&self) -> Ride {
         let ride = Ride::new();
         self.deliver(&ride.requested()).await;
-        self.deliver(&ride.completed(charge)).await;
-        self.run_due_steps().await;
         ride
+    }
+
+    /// Completes a ride at this price. It is paid by card and captured.
+    pub async fn completed_ride(&self, charge: i64) -> Ride {
+        self.completed_ride_with(charge, 1_400).await
+    }
+
+    pub async fn completed_ride_with(&self, charge: i64, due: i64) -> Ride {
+        let ride = self.requested_ride().await;
+        self.deliver_and_run(&ride.completed_with(charge, due))
+            .await;
+        ride
+    }
+
+    /// Requests a refund with a new key.
+    pub async fn try_refund(
+        &self,
+        ride: &Ride,
+        terms: &RefundTerms,
+    ) -> Result<Vec<Refund>, RequestError> {
+        self.intents.refund(&request_key(), ride.trip, terms).await
+    }
+
+    pub async fn request_refund(
+        &self,
+        ride: &Ride,
+        amount: Option<i64>,
+        clawback: bool,
+    ) -> Vec<Refund> {
+        let terms = refund_terms(amount, clawback);
+        self.try_refund(ride, &terms).await.unwrap()
+    }
+
+    /// Requests a tip from the rider with a new key.
+    pub async fn try_tip(
+        &self,
+        ride: &Ride,
+        amount: hexcab_types::Money,
+    ) -> Result<AdditionalCharge, RequestError> {
+        let key = request_key();
+        self.intents.tip(&key, ride.trip, ride.rider, amount).await
+    }
+
+    pub async fn pay_out(&self, request: PayoutRequest) -> Batch {
+        self.payouts.pay_out(&request_key(), request).await.unwrap()
+    }
+
+    pub async fn confirm_payout(&self, id: PayoutId, failed: &[(DriverId, String)]) -> Batch {
+        let key = request_key();
+        self.payouts.confirm(&key, id, failed).await.unwrap()
+    }
+
+    /// Executes a statement as the owner of the tables.
+    pub async fn execute(&self, sql: &'static str) {
+        sqlx::query(sql).execute(self.pg.pool()).await.unwrap();
+    }
+
+    /// Checks that the trip has exactly one payment at the processor.
+    pub async fn assert_payment(&self, ride: &Ride, status: &str, captured: i64) {
+        let payments = self.sandbox.payments(ride).await;
+        assert_eq!(payments, [(status.to_owned(), captured)]);
+    }
+
+    /// Checks the kinds of all events about a trip, in order.
+    pub async fn assert_published(&self, ride: &Ride, kinds: &[&str]) {
+        assert_eq!(self.published_kinds(ride).await, kinds);
     }
 
     /// Returns the payment intent of a trip with its charges, refunds and disputes.

@@ -1,24 +1,17 @@
 //! Driver statements.
 
 use hexcab_ledger::TransferPurpose;
-use hexcab_payment::payouts::store::{payouts::PayoutRequest, statements::StatementSubject};
-use hexcab_types::{Currency, Money, Timestamp};
+use hexcab_payment::payouts::store::statements::StatementSubject;
+use hexcab_types::Timestamp;
 
-use crate::rig::{Ride, Rig, refund_terms, request_key};
+use crate::rig::{ALL_DRIVERS, Ride, Rig};
 
 #[tokio::test]
 async fn a_statement_lists_every_transfer_with_its_balance_and_subject() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
-    let tip = Money::new(200, Currency::Usd);
-    rig.intents
-        .tip(&request_key(), ride.trip, ride.rider, tip)
-        .await
-        .unwrap();
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(Some(1_000), true))
-        .await
-        .unwrap();
+    rig.tip(&ride, 200).await;
+    rig.request_refund(&ride, Some(1_000), true).await;
     rig.run_due_steps().await;
     let cash = Ride {
         driver: ride.driver,
@@ -27,17 +20,9 @@ async fn a_statement_lists_every_transfer_with_its_balance_and_subject() {
     for event in [cash.requested(), cash.completed(2_000)] {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
-    let request = PayoutRequest {
-        currency: Currency::Usd,
-        as_of: None,
-        minimum: None,
-        accounts: None,
-    };
-    let batch = rig.payouts.pay_out(&request_key(), request).await.unwrap();
-    rig.payouts
-        .confirm(&request_key(), batch.id, &[])
-        .await
-        .unwrap();
+
+    let batch = rig.pay_out(ALL_DRIVERS).await;
+    rig.confirm_payout(batch.id, &[]).await;
 
     let all = rig
         .payouts
@@ -83,10 +68,8 @@ async fn a_statement_lists_every_transfer_with_its_balance_and_subject() {
         .await
         .unwrap();
     let part = &part[0];
-    assert_eq!(
-        (part.opening.minor, part.closing.minor),
-        (1_600, lines[2].balance.minor)
-    );
+    assert_eq!(part.opening.minor, 1_600);
+    assert_eq!(part.closing.minor, lines[2].balance.minor);
     assert_eq!(part.lines.as_deref(), Some(&lines[2..3]));
     rig.assert_settled().await;
 }

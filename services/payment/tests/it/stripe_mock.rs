@@ -19,8 +19,9 @@ use hexcab_payment::{
         checkout::SessionRequest, http::HttpProcessor,
     },
 };
-use hexcab_types::{Currency, Money, Timestamp};
-use uuid::Uuid;
+use hexcab_types::Timestamp;
+
+use crate::{processor::request, reconcile::usd};
 
 const KEY: &str = "sk_test_123";
 /// The version that `stripe-mock` describes. The later ones of its release only add to it.
@@ -102,21 +103,6 @@ fn processor(url: &str) -> HttpProcessor {
     HttpProcessor::new(&config).unwrap()
 }
 
-fn usd(minor: i64) -> Money {
-    Money::new(minor, Currency::Usd)
-}
-
-fn request() -> PaymentRequest {
-    PaymentRequest {
-        intent: Uuid::now_v7().into(),
-        trip: Uuid::now_v7().into(),
-        rider: Uuid::now_v7().into(),
-        card: None,
-        is_rider_present: true,
-        amount: usd(2_000),
-    }
-}
-
 #[tokio::test]
 async fn stripe_accepts_every_request_and_every_answer_can_be_read() {
     let Some(mock) = StripeMock::start().await else {
@@ -124,9 +110,9 @@ async fn stripe_accepts_every_request_and_every_answer_can_be_read() {
     };
     let stripe = mock.processor();
     let id = ProcessorId("pi_123".into());
-    let held = stripe.hold("k1", &request()).await.unwrap();
+    let held = stripe.hold("k1", &request(2_000)).await.unwrap();
     assert_eq!(held.amount, usd(2_000), "the amount that was requested");
-    stripe.charge("k2", &request()).await.unwrap();
+    stripe.charge("k2", &request(2_000)).await.unwrap();
     let raised = stripe
         .increment_authorization("k3", &id, usd(2_500))
         .await
@@ -136,7 +122,7 @@ async fn stripe_accepts_every_request_and_every_answer_can_be_read() {
     stripe.cancel("k5", &id).await.unwrap();
     let refund = RefundRequest {
         payment: id.clone(),
-        purpose: Purpose::Trip(request().intent),
+        purpose: Purpose::Trip(request(2_000).intent),
         amount: usd(700),
     };
     let refunded = stripe.refund("k6", &refund).await.unwrap();
@@ -155,30 +141,12 @@ async fn stripe_accepts_every_request_and_every_answer_can_be_read() {
     for after in [None, Some("pi_1")] {
         let changes = stripe.balance_changes(within, after).await.unwrap();
         assert!(!changes.items.is_empty());
-        assert!(
-            !stripe
-                .payments(within, after)
-                .await
-                .unwrap()
-                .items
-                .is_empty()
-        );
-        assert!(
-            !stripe
-                .refunds(within, after)
-                .await
-                .unwrap()
-                .items
-                .is_empty()
-        );
-        assert!(
-            !stripe
-                .disputes(within, after)
-                .await
-                .unwrap()
-                .items
-                .is_empty()
-        );
+        let payments = stripe.payments(within, after).await.unwrap();
+        assert!(!payments.items.is_empty());
+        let refunds = stripe.refunds(within, after).await.unwrap();
+        assert!(!refunds.items.is_empty());
+        let disputes = stripe.disputes(within, after).await.unwrap();
+        assert!(!disputes.items.is_empty());
     }
 }
 
@@ -188,7 +156,10 @@ async fn stripe_accepts_every_request_about_cards() {
         return;
     };
     let stripe = mock.processor();
-    let customer = stripe.create_customer("k1", request().rider).await.unwrap();
+    let customer = stripe
+        .create_customer("k1", request(2_000).rider)
+        .await
+        .unwrap();
     let card = ChargedCard {
         customer: customer.clone(),
         payment_method: "pm_123".into(),
@@ -215,7 +186,7 @@ async fn stripe_accepts_every_request_about_cards() {
     stripe.detach(&card).await.unwrap();
     let own = PaymentRequest {
         card: Some(card),
-        ..request()
+        ..request(2_000)
     };
     stripe.hold("k3", &own).await.unwrap();
     stripe.charge("k4", &own).await.unwrap();
@@ -249,7 +220,7 @@ async fn a_processor_without_a_trusted_certificate_is_refused() {
         return;
     };
     let stripe = processor(&format!("https://{}", mock.https));
-    let failure = stripe.hold("k1", &request()).await.unwrap_err();
+    let failure = stripe.hold("k1", &request(2_000)).await.unwrap_err();
     assert!(
         matches!(&failure, Failure::Unanswered(why) if why.contains("certificate")),
         "{failure:?}"

@@ -5,10 +5,12 @@ use std::time::Duration;
 use hexcab_chassis::status;
 use hexcab_payment::{
     database::RequestError,
-    intents::domain::{AnswerState, FinalAnswer, State, StepKind, tip::TipRefusal},
+    intents::domain::{
+        AdditionalCharge, AnswerState, FinalAnswer, State, StepKind, tip::TipRefusal,
+    },
     refusal::RequestRefusal,
 };
-use hexcab_types::{Currency, Money};
+use hexcab_types::{Currency, Money, RequestKey};
 use serde_json::json;
 use tonic::{Code, Status};
 
@@ -20,41 +22,37 @@ use crate::{
 
 const TIP: Money = Money::new(200, Currency::Usd);
 
-fn refused(
-    answer: Result<hexcab_payment::intents::domain::AdditionalCharge, RequestError>,
-) -> TipRefusal {
+fn refused(answer: Result<AdditionalCharge, RequestError>) -> TipRefusal {
     match answer {
         Err(RequestError::Refused(RequestRefusal::Tip(refusal))) => refusal,
         other => panic!("{other:?}"),
     }
 }
 
+async fn tip_with_key(
+    rig: &Rig,
+    ride: &Ride,
+    key: &RequestKey,
+) -> Result<AdditionalCharge, RequestError> {
+    rig.intents.tip(key, ride.trip, ride.rider, TIP).await
+}
+
 #[tokio::test]
 async fn a_tip_is_a_separate_charge_for_the_driver() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
-    let tip = rig
-        .intents
-        .tip(&request_key(), ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    let tip = rig.try_tip(&ride, TIP).await.unwrap();
     let reserved = rig.balances(&ride).await;
-    assert_eq!(
-        (reserved["rider"], reserved["driver"]),
-        ((0, 200), (1_400, 0))
-    );
+    assert_eq!(reserved["rider"], (0, 200));
+    assert_eq!(reserved["driver"], (1_400, 0));
     rig.run_due_steps().await;
     let paid = |minor| ("succeeded".to_owned(), minor);
     assert_eq!(rig.sandbox.payments(&ride).await, [paid(2_000), paid(200)]);
     let balances = rig.balances(&ride).await;
-    assert_eq!(
-        (balances["processor"], balances["driver"]),
-        ((-2_200, 0), (1_600, 0))
-    );
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "Captured", "TipCharged"]
-    );
+    assert_eq!(balances["processor"], (-2_200, 0));
+    assert_eq!(balances["driver"], (1_600, 0));
+    rig.assert_published(&ride, &["HoldPlaced", "Captured", "TipCharged"])
+        .await;
     let stored = &rig
         .intent_with_details(&ride)
         .await
@@ -76,14 +74,11 @@ async fn a_cash_ride_can_be_tipped_only_with_a_card() {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
     let key = request_key();
-    let without_card = rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
+    let without_card = tip_with_key(&rig, &ride, &key).await;
     assert_eq!(refused(without_card), TipRefusal::NoCard);
     assert_eq!(rig.balances(&ride).await["driver"], (-600, 0));
     rig.add_card(ride.rider, VISA).await;
-    rig.intents
-        .tip(&key, ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    tip_with_key(&rig, &ride, &key).await.unwrap();
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await["driver"], (-400, 0));
     assert_eq!(rig.intent(&ride).await.state, State::PaidInCar);
@@ -96,16 +91,12 @@ async fn a_rider_who_has_removed_their_only_card_cannot_tip() {
     let ride = Ride::new();
     let card = rig.add_card(ride.rider, VISA).await.remove(0);
     rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed(2_000)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed(2_000)).await;
     rig.cards
         .remove_card(&request_key(), ride.rider, card.id)
         .await
         .unwrap();
-    let tip = rig
-        .intents
-        .tip(&request_key(), ride.trip, ride.rider, TIP)
-        .await;
+    let tip = rig.try_tip(&ride, TIP).await;
     assert_eq!(refused(tip), TipRefusal::NoCard);
 }
 
@@ -114,7 +105,7 @@ async fn an_early_tip_can_be_retried_with_the_same_key() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     let key = request_key();
-    let tip = async || rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
+    let tip = async || tip_with_key(&rig, &ride, &key).await;
     let assert_retryable = async |code: Code, reason: &str| {
         let error = Status::from(tip().await.unwrap_err());
         assert_eq!(error.code(), code);
@@ -137,24 +128,16 @@ async fn repeated_and_concurrent_requests_charge_one_tip() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let key = request_key();
-    let first = rig
-        .intents
-        .tip(&key, ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    let first = tip_with_key(&rig, &ride, &key).await.unwrap();
     rig.run_due_steps().await;
-    let again = rig
-        .intents
-        .tip(&key, ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    let again = tip_with_key(&rig, &ride, &key).await.unwrap();
     assert_eq!(again, first);
 
     let other = rig.completed_ride(2_000).await;
     let requests = (0..8).map(|_| async {
-        let key = crate::rig::request_key();
+        let key = request_key();
         loop {
-            match rig.intents.tip(&key, other.trip, other.rider, TIP).await {
+            match tip_with_key(&rig, &other, &key).await {
                 Err(RequestError::Store(_)) => {}
                 answer => break answer,
             }
@@ -180,28 +163,17 @@ async fn a_declined_tip_causes_no_debt_and_can_be_repeated() {
         .add_fault(json!({"kind": "decline", "on": "charge", "count": 1}))
         .await;
     let refused_key = request_key();
-    let refused_tip = rig
-        .intents
-        .tip(&refused_key, ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    let refused_tip = tip_with_key(&rig, &ride, &refused_key).await.unwrap();
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await, before);
-    let again = rig
-        .intents
-        .tip(&refused_key, ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    let again = tip_with_key(&rig, &ride, &refused_key).await.unwrap();
     assert_eq!(
         again, refused_tip,
         "the same request always gets the same answer"
     );
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await, before);
-    rig.intents
-        .tip(&request_key(), ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    rig.try_tip(&ride, TIP).await.unwrap();
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await["driver"], (1_600, 0));
     assert_eq!(
@@ -216,10 +188,7 @@ async fn a_tip_with_a_lost_answer_is_charged_once() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     rig.lose_answer(StepKind::Charge);
-    rig.intents
-        .tip(&request_key(), ride.trip, ride.rider, TIP)
-        .await
-        .unwrap();
+    rig.try_tip(&ride, TIP).await.unwrap();
     rig.run_due_steps().await;
     let answer = async || {
         rig.intent_with_details(&ride)
@@ -230,8 +199,7 @@ async fn a_tip_with_a_lost_answer_is_charged_once() {
             .clone()
     };
     assert_eq!(answer().await, AnswerState::Unknown);
-    rig.skip_retry_delays().await;
-    rig.run_due_steps().await;
+    rig.run_retries().await;
     assert!(matches!(
         answer().await,
         AnswerState::Final(FinalAnswer::Done { .. })
@@ -244,8 +212,7 @@ async fn a_tip_with_a_lost_answer_is_charged_once() {
 async fn invalid_tips_are_refused() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
-    let open = Ride::new();
-    rig.deliver(&open.requested()).await;
+    let open = rig.requested_ride().await;
     rig.run_due_steps().await;
     let tip = async |ride: &Ride, rider, minor| {
         let amount = Money::new(minor, Currency::Usd);
@@ -260,10 +227,8 @@ async fn invalid_tips_are_refused() {
     rig.deliver(&open.cancelled(0)).await;
     assert_eq!(tip(&open, open.rider, 200).await, TipRefusal::NotDriven);
     // Pretend that one trip ended 30 days ago.
-    sqlx::query("ALTER TABLE intents DISABLE TRIGGER USER")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("ALTER TABLE intents DISABLE TRIGGER USER")
+        .await;
     sqlx::query(
         "UPDATE intents SET ended_at = ended_at - interval '30 days 1 second' WHERE trip = $1",
     )
@@ -271,10 +236,7 @@ async fn invalid_tips_are_refused() {
     .execute(rig.pg.pool())
     .await
     .unwrap();
-    let too_late = rig
-        .intents
-        .tip(&crate::rig::request_key(), ride.trip, ride.rider, TIP)
-        .await;
+    let too_late = rig.try_tip(&ride, TIP).await;
     assert_eq!(refused(too_late), TipRefusal::TooLate);
 }
 
@@ -286,7 +248,7 @@ async fn unconfirmed(rig: &Rig) -> (Ride, String) {
         rig.deliver(&Ride::in_cash(&event)).await;
     }
     let key = request_key();
-    let tip = rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
+    let tip = tip_with_key(rig, &ride, &key).await;
     tip.unwrap();
     rig.run_due_steps().await;
     let details = rig.intent_with_details(&ride).await.details;
@@ -300,8 +262,7 @@ async fn a_rider_confirms_a_tip_for_their_bank() {
     for (answer, driver, kind) in [("yes", -400, "TipCharged"), ("no", -600, "TipDeclined")] {
         let (ride, page) = unconfirmed(&rig).await;
         submit(&page, &[("answer", answer)]).await;
-        rig.skip_retry_delays().await;
-        rig.run_due_steps().await;
+        rig.run_retries().await;
         let details = rig.intent_with_details(&ride).await.details;
         assert_eq!(details.confirmation, None);
         assert_eq!(rig.balances(&ride).await["driver"], (driver, 0), "{answer}");
@@ -316,14 +277,13 @@ async fn a_tip_that_is_not_confirmed_in_time_is_refused_and_can_be_repeated() {
     let (ride, page) = unconfirmed(&rig).await;
     let is_over = "UPDATE charge_confirmations SET expires_at = now() - interval '1 s'";
     sqlx::query(is_over).execute(rig.pg.pool()).await.unwrap();
-    rig.skip_retry_delays().await;
-    rig.run_due_steps().await;
+    rig.run_retries().await;
     let details = rig.intent_with_details(&ride).await.details;
     let code = "not_confirmed".to_owned();
     let refused = AnswerState::Final(FinalAnswer::Refused { code });
     assert_eq!(details.additional_charges[0].answer, refused);
     assert_eq!(submit(&page, &[("answer", "yes")]).await.status, 410);
     let key = request_key();
-    let again = rig.intents.tip(&key, ride.trip, ride.rider, TIP).await;
+    let again = tip_with_key(&rig, &ride, &key).await;
     again.unwrap();
 }

@@ -12,21 +12,7 @@ use hexcab_payment::{
 use hexcab_proto::payment::v1::payment_event::Event;
 use serde_json::json;
 
-use crate::rig::{Ride, Rig, Sandbox, usd};
-
-fn balances<const N: usize>(all: [(&str, (i64, i64)); N]) -> BTreeMap<String, (i64, i64)> {
-    all.into_iter()
-        .map(|(account, balance)| (account.to_owned(), balance))
-        .collect()
-}
-
-async fn held() -> (Rig, Ride) {
-    let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
-    (rig, ride)
-}
+use crate::rig::{Ride, Rig, Sandbox, balances, query_value, usd};
 
 fn captured_payment(received: i64) -> (String, i64) {
     ("succeeded".to_owned(), received)
@@ -34,7 +20,8 @@ fn captured_payment(received: i64) -> (String, i64) {
 
 #[tokio::test]
 async fn a_waiting_fee_increments_the_hold_and_is_captured_with_the_fare() {
-    let (rig, ride) = held().await;
+    let rig = Rig::start().await;
+    let ride = rig.held().await;
     rig.deliver(&ride.started(300)).await;
     assert_eq!(
         rig.balances(&ride).await,
@@ -46,8 +33,8 @@ async fn a_waiting_fee_increments_the_hold_and_is_captured_with_the_fare() {
         panic!("not held")
     };
     assert_eq!(hold.amount.minor, 2_300);
-    rig.deliver(&ride.completed_with(2_300, 1_640)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed_with(2_300, 1_640))
+        .await;
     assert_eq!(rig.sandbox.payments(&ride).await, [captured_payment(2_300)]);
     let expected = balances([
         ("processor", (-2_300, 0)),
@@ -56,19 +43,17 @@ async fn a_waiting_fee_increments_the_hold_and_is_captured_with_the_fare() {
         ("platform:tax", (150, 0)),
     ]);
     assert_eq!(rig.balances(&ride).await, expected);
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "HoldRaised", "Captured"]
-    );
+    rig.assert_published(&ride, &["HoldPlaced", "HoldRaised", "Captured"])
+        .await;
     rig.assert_settled().await;
 }
 
 #[tokio::test]
 async fn an_incremented_hold_can_be_captured_partly() {
-    let (rig, ride) = held().await;
+    let rig = Rig::start().await;
+    let ride = rig.held().await;
     rig.deliver(&ride.started(300)).await;
-    rig.deliver(&ride.completed(2_000)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed(2_000)).await;
     assert_eq!(rig.sandbox.payments(&ride).await, [captured_payment(2_000)]);
     assert_eq!(rig.balances(&ride).await["processor"], (-2_000, 0));
     rig.assert_settled().await;
@@ -76,16 +61,16 @@ async fn an_incremented_hold_can_be_captured_partly() {
 
 #[tokio::test]
 async fn after_a_declined_increment_the_remainder_is_charged_separately() {
-    let (rig, ride) = held().await;
+    let rig = Rig::start().await;
+    let ride = rig.held().await;
     rig.sandbox
         .add_fault(json!({"kind": "decline", "on": "raise", "code": "insufficient_funds"}))
         .await;
-    rig.deliver(&ride.started(300)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.started(300)).await;
     let intent = rig.intent(&ride).await;
     assert!(matches!(&intent.state, State::Held(hold) if hold.amount.minor == 2_000));
-    rig.deliver(&ride.completed_with(2_300, 1_640)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed_with(2_300, 1_640))
+        .await;
     assert_eq!(
         rig.sandbox.payments(&ride).await,
         [captured_payment(2_000), captured_payment(300)]
@@ -121,12 +106,13 @@ async fn after_a_declined_increment_the_remainder_is_charged_separately() {
 
 #[tokio::test]
 async fn a_declined_remainder_is_a_debt_and_the_driver_is_paid() {
-    let (rig, ride) = held().await;
+    let rig = Rig::start().await;
+    let ride = rig.held().await;
     rig.sandbox
         .add_fault(json!({"kind": "decline", "on": "charge"}))
         .await;
-    rig.deliver(&ride.completed_with(2_500, 1_900)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed_with(2_500, 1_900))
+        .await;
     assert_eq!(
         rig.sandbox.payments(&ride).await,
         [
@@ -146,16 +132,15 @@ async fn a_declined_remainder_is_a_debt_and_the_driver_is_paid() {
         rig.intent(&ride).await.state.owed().map(|owed| owed.minor),
         Some(500)
     );
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "Captured", "RestDeclined"]
-    );
+    rig.assert_published(&ride, &["HoldPlaced", "Captured", "RestDeclined"])
+        .await;
     rig.assert_settled().await;
 }
 
 #[tokio::test]
 async fn an_increment_with_a_lost_answer_is_made_once() {
-    let (rig, ride) = held().await;
+    let rig = Rig::start().await;
+    let ride = rig.held().await;
     rig.lose_answer(StepKind::IncrementAuthorization);
     rig.deliver(&ride.started(300)).await;
     rig.deliver(&ride.completed_with(2_300, 1_640)).await;
@@ -167,16 +152,15 @@ async fn an_increment_with_a_lost_answer_is_made_once() {
     rig.run_until(&ride, |state| matches!(state, State::Captured { .. }))
         .await;
     assert_eq!(rig.sandbox.payments(&ride).await, [captured_payment(2_300)]);
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "HoldRaised", "Captured"]
-    );
+    rig.assert_published(&ride, &["HoldPlaced", "HoldRaised", "Captured"])
+        .await;
     rig.assert_settled().await;
 }
 
 #[tokio::test]
 async fn a_remainder_with_a_lost_answer_is_charged_once() {
-    let (rig, ride) = held().await;
+    let rig = Rig::start().await;
+    let ride = rig.held().await;
     rig.lose_answer(StepKind::Charge);
     rig.deliver(&ride.completed_with(2_500, 1_900)).await;
     rig.run_until(&ride, |state| matches!(state, State::Captured { .. }))
@@ -224,15 +208,13 @@ async fn a_late_start_event_does_not_increment_the_hold() {
 
 #[tokio::test]
 async fn a_repeated_start_event_increments_the_hold_once() {
-    let (rig, ride) = held().await;
+    let rig = Rig::start().await;
+    let ride = rig.held().await;
     for _ in 0..3 {
-        rig.deliver(&ride.started(300)).await;
-        rig.run_due_steps().await;
+        rig.deliver_and_run(&ride.started(300)).await;
     }
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "HoldRaised"]
-    );
+    rig.assert_published(&ride, &["HoldPlaced", "HoldRaised"])
+        .await;
     assert_eq!(rig.balances(&ride).await["rider"], (0, 2_300));
 }
 
@@ -240,8 +222,7 @@ async fn a_repeated_start_event_increments_the_hold_once() {
 async fn a_ride_booked_ahead_is_held_when_it_is_activated() {
     let rig = Rig::start().await;
     let ride = Ride::new();
-    rig.deliver(&ride.activated()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.activated()).await;
     assert!(matches!(rig.intent(&ride).await.state, State::Held(_)));
 }
 
@@ -252,12 +233,10 @@ async fn a_waiting_fee_after_a_declined_hold_is_part_of_the_debt() {
     rig.sandbox
         .add_fault(json!({"kind": "decline", "on": "create"}))
         .await;
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.requested()).await;
     // The driver waited and started the ride before they learned of the declined hold.
     rig.deliver(&ride.started(300)).await;
-    rig.deliver(&ride.completed(2_300)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed(2_300)).await;
     let intent = rig.intent(&ride).await;
     assert_eq!(intent.increment.minor, 0);
     assert_eq!(intent.state.owed().map(|owed| owed.minor), Some(2_300));
@@ -272,8 +251,7 @@ async fn a_declined_hold_releases_the_hold_and_its_increment() {
         .add_fault(json!({"kind": "decline", "on": "create"}))
         .await;
     rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.started(300)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.started(300)).await;
     assert!(matches!(
         rig.intent(&ride).await.state,
         State::Declined { .. }
@@ -289,13 +267,12 @@ async fn a_waiting_fee_within_the_reserve_needs_no_increment_and_no_second_payme
         waiting_reserve_minor: 300,
         ..Config::default()
     });
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     rig.run_due_steps().await;
     assert_eq!(rig.balances(&ride).await["rider"], (0, 2_300));
     rig.deliver(&ride.started(40)).await;
-    rig.deliver(&ride.completed_with(2_040, 1_640)).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.completed_with(2_040, 1_640))
+        .await;
     assert_eq!(rig.sandbox.payments(&ride).await, [captured_payment(2_040)]);
     assert_eq!(rig.published_kinds(&ride).await, ["HoldPlaced", "Captured"]);
     rig.assert_settled().await;
@@ -313,17 +290,14 @@ async fn by_default_an_ordinary_account_holds_the_fare_and_charges_the_fee_separ
         ride.started(300),
         ride.completed_with(2_300, 1_640),
     ] {
-        rig.deliver(&event).await;
-        rig.run_due_steps().await;
+        rig.deliver_and_run(&event).await;
     }
     assert_eq!(
         rig.sandbox.payments(&ride).await,
         [captured_payment(2_000), captured_payment(300)]
     );
-    assert_eq!(
-        rig.published_kinds(&ride).await,
-        ["HoldPlaced", "Captured", "RestCharged"]
-    );
+    rig.assert_published(&ride, &["HoldPlaced", "Captured", "RestCharged"])
+        .await;
     rig.assert_settled().await;
 }
 
@@ -331,17 +305,13 @@ async fn by_default_an_ordinary_account_holds_the_fare_and_charges_the_fee_separ
 async fn a_hold_that_asks_for_a_missing_feature_is_not_declined_and_waits_for_the_repair() {
     let sandbox = Sandbox::with_ordinary_account(true).await;
     let rig = Rig::start_with(sandbox, Clock::system()).await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
+    let ride = rig.requested_ride().await;
     for _ in 0..2 {
         assert!(rig.worker().work_once().await.unwrap());
         assert_eq!(rig.intent(&ride).await.state, State::RequiresHold);
         rig.skip_retry_delays().await;
     }
-    let error: String = sqlx::query_scalar("SELECT last_error FROM work")
-        .fetch_one(rig.pg.pool())
-        .await
-        .unwrap();
+    let error: String = query_value(&rig.pg, "SELECT last_error FROM work").await;
     assert!(
         error.contains("processor.incremental_authorization"),
         "{error}"

@@ -99,12 +99,18 @@ fn event(id: &str, kind: &str, object: &str) -> String {
     json!({"id": id, "type": kind, "created": 1_700_000_000, "data": {"object": {"id": object, "status": "succeeded"}}}).to_string()
 }
 
-/// Returns the type, the object and the outcome of every stored webhook.
-async fn stored_webhooks(rig: &Rig) -> Vec<(String, String, Option<String>)> {
-    sqlx::query_as("SELECT type, object, outcome FROM webhook_events ORDER BY received_at")
+/// Returns the outcome of every stored webhook.
+async fn outcomes(rig: &Rig) -> Vec<Option<String>> {
+    sqlx::query_scalar("SELECT outcome FROM webhook_events ORDER BY received_at")
         .fetch_all(rig.pg.pool())
         .await
         .unwrap()
+}
+
+/// Returns the outcome of every stored webhook. All of them must be processed.
+async fn processed(rig: &Rig) -> Vec<String> {
+    let all: Option<Vec<String>> = outcomes(rig).await.into_iter().collect();
+    all.expect("every webhook is processed")
 }
 
 #[tokio::test]
@@ -138,9 +144,9 @@ async fn only_webhooks_with_a_recent_valid_signature_are_stored() {
             "{why}"
         );
     }
-    assert!(stored_webhooks(&rig).await.is_empty());
+    assert!(outcomes(&rig).await.is_empty());
     assert_eq!(webhooks.signed(body).await, StatusCode::OK);
-    assert_eq!(stored_webhooks(&rig).await.len(), 1);
+    assert_eq!(outcomes(&rig).await.len(), 1);
 }
 
 #[tokio::test]
@@ -150,14 +156,14 @@ async fn a_webhook_is_stored_once_and_irrelevant_ones_are_ignored() {
     let body = event("evt_1", "payment_intent.succeeded", "pi_1");
     let doubled = futures::future::join_all((0..8).map(|_| webhooks.signed(body.clone()))).await;
     assert!(doubled.iter().all(|status| *status == StatusCode::OK));
-    assert_eq!(stored_webhooks(&rig).await.len(), 1);
+    assert_eq!(outcomes(&rig).await.len(), 1);
     let other = event("evt_2", "customer.created", "cus_1");
     assert_eq!(
         webhooks.signed(other).await,
         StatusCode::OK,
         "a webhook that is not accepted would be sent again"
     );
-    assert_eq!(stored_webhooks(&rig).await.len(), 1);
+    assert_eq!(outcomes(&rig).await.len(), 1);
     let invalid = event("evt_3", "payment_intent.succeeded", "../balance");
     assert_eq!(webhooks.signed(invalid).await, StatusCode::BAD_REQUEST);
 }
@@ -172,10 +178,8 @@ async fn long_webhooks_are_refused_and_failures_to_store_are_reported() {
     let webhooks = WebhookFixture::start_with(&rig, small).await;
     let long = event("evt_1", &"x".repeat(600), "pi_1");
     assert_eq!(webhooks.signed(long).await, StatusCode::PAYLOAD_TOO_LARGE);
-    sqlx::query("ALTER TABLE webhook_events RENAME TO away")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("ALTER TABLE webhook_events RENAME TO away")
+        .await;
     let body = event("evt_2", "payment_intent.succeeded", "pi_1");
     assert_eq!(
         webhooks.signed(body).await,
@@ -198,8 +202,7 @@ async fn a_false_webhook_changes_nothing() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     let webhooks = WebhookFixture::start(&rig).await;
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.requested()).await;
     let held = rig.intent(&ride).await;
     let id = held.state.hold().unwrap().id.0.clone();
     // The webhooks are signed but claim something wrong: the money is still held.
@@ -216,20 +219,7 @@ async fn a_false_webhook_changes_nothing() {
     webhooks.process_all().await;
     rig.run_due_steps().await;
     assert_eq!(rig.intent(&ride).await, held);
-    let outcomes: Vec<Option<String>> = stored_webhooks(&rig)
-        .await
-        .into_iter()
-        .map(|(_, _, outcome)| outcome)
-        .collect();
-    let outcome_of = |outcome: &str| Some(outcome.to_owned());
-    assert_eq!(
-        outcomes,
-        [
-            outcome_of("nothing"),
-            outcome_of("nothing"),
-            outcome_of("missing")
-        ]
-    );
+    assert_eq!(processed(&rig).await, ["nothing", "nothing", "missing"]);
     assert_eq!(rig.published_kinds(&ride).await, ["HoldPlaced"]);
 }
 
@@ -243,10 +233,8 @@ async fn a_webhook_triggers_the_search_for_a_lost_answer() {
     rig.deliver(&ride.requested()).await;
     rig.worker().work_once().await.unwrap();
     assert!(matches!(rig.intent(&ride).await.state, State::Unknown(_)));
-    sqlx::query("UPDATE work SET due_at = now() + interval '1 hour'")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("UPDATE work SET due_at = now() + interval '1 hour'")
+        .await;
     rig.run_due_steps().await;
     assert!(
         matches!(rig.intent(&ride).await.state, State::Unknown(_)),
@@ -259,7 +247,7 @@ async fn a_webhook_triggers_the_search_for_a_lost_answer() {
     let published = event("evt_1", "payment_intent.amount_capturable_updated", &id);
     assert_eq!(webhooks.signed(published).await, StatusCode::OK);
     webhooks.process_all().await;
-    assert_eq!(stored_webhooks(&rig).await[0].2.as_deref(), Some("told"));
+    assert_eq!(outcomes(&rig).await[0].as_deref(), Some("told"));
     rig.run_due_steps().await;
     assert!(matches!(rig.intent(&ride).await.state, State::Held(_)));
     assert_eq!(sandbox.payments(&ride).await.len(), 1);
@@ -287,12 +275,7 @@ async fn repeated_and_late_webhooks_about_a_page_add_one_card() {
         webhooks.process_all().await;
         assert_eq!(rig.cards.cards(rider).await.unwrap().len(), 1);
     }
-    let outcomes: Vec<_> = stored_webhooks(&rig)
-        .await
-        .into_iter()
-        .filter_map(|(_, _, outcome)| outcome)
-        .collect();
-    assert_eq!(outcomes, ["nothing", "told", "nothing"]);
+    assert_eq!(processed(&rig).await, ["nothing", "told", "nothing"]);
 }
 
 #[tokio::test]
@@ -300,8 +283,7 @@ async fn a_webhook_is_processed_later_when_the_processor_fails() {
     let rig = Rig::start().await;
     let ride = Ride::new();
     let webhooks = WebhookFixture::start(&rig).await;
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
+    rig.deliver_and_run(&ride.requested()).await;
     let id = rig.intent(&ride).await.state.hold().unwrap().id.0.clone();
     rig.sandbox
         .add_fault(json!({"kind": "error_500", "on": "read", "count": 1}))
@@ -314,13 +296,13 @@ async fn a_webhook_is_processed_later_when_the_processor_fails() {
     );
     assert!(webhooks.worker.process_once().await.unwrap());
     assert_eq!(
-        stored_webhooks(&rig).await[0].2,
+        outcomes(&rig).await[0],
         None,
         "the webhook is not processed yet"
     );
     eventually(|| async {
         webhooks.process_all().await;
-        stored_webhooks(&rig).await[0].2.clone()
+        outcomes(&rig).await[0].clone()
     })
     .await;
 }
@@ -342,12 +324,10 @@ async fn another_worker_processes_the_webhook_of_a_dead_one_once() {
         !webhooks.worker.process_once().await.unwrap(),
         "another worker has the lease"
     );
-    sqlx::query("UPDATE webhook_events SET lease_until = now() - interval '1 s'")
-        .execute(rig.pg.pool())
-        .await
-        .unwrap();
+    rig.execute("UPDATE webhook_events SET lease_until = now() - interval '1 s'")
+        .await;
     webhooks.process_all().await;
-    assert_eq!(stored_webhooks(&rig).await[0].2.as_deref(), Some("missing"));
+    assert_eq!(outcomes(&rig).await[0].as_deref(), Some("missing"));
     let late = inbox.mark_processed(&dead, hexcab_payment::webhook::inbox::EventEffect::Applied);
     assert!(!late.await.unwrap(), "the lease has expired");
     let guard = "UPDATE webhook_events SET outcome = 'told'";
@@ -383,12 +363,7 @@ async fn a_replaced_card_shows_its_new_number_and_expiry_date() {
     fixture.process_all().await;
     let known = rig.cards.cards(ride.rider).await.unwrap().remove(0);
     assert_eq!((&*known.last4, known.expiry_year), ("4444", 2099));
-    let outcomes = stored_webhooks(&rig).await;
-    let outcomes: Vec<_> = outcomes
-        .iter()
-        .map(|(_, _, outcome)| outcome.as_deref())
-        .collect();
-    assert_eq!(outcomes, [Some("told"), Some("nothing")]);
+    assert_eq!(processed(&rig).await, ["told", "nothing"]);
 }
 
 #[tokio::test]
@@ -414,17 +389,12 @@ async fn webhooks_about_known_results_need_no_request_to_the_processor() {
         assert_eq!(fixture.signed(known).await, StatusCode::OK);
     }
     fixture.process_all().await;
-    let outcomes: Vec<_> = stored_webhooks(&rig)
-        .await
-        .into_iter()
-        .filter_map(|(_, _, outcome)| outcome)
-        .collect();
-    assert_eq!(outcomes, ["nothing"; 3]);
+    assert_eq!(processed(&rig).await, ["nothing"; 3]);
     // The payment was cancelled by hand at the processor, which has to be compared.
     let unknown = event("evt_4", "payment_intent.canceled", hold);
     assert_eq!(fixture.signed(unknown).await, StatusCode::OK);
     fixture.process_all().await;
-    assert_eq!(stored_webhooks(&rig).await[3].2, None, "it is tried again");
+    assert_eq!(outcomes(&rig).await[3], None, "it is tried again");
     assert!(matches!(
         rig.intent(&ride).await.state,
         State::Captured { .. }

@@ -45,12 +45,22 @@ fn act(
         .form(form)
 }
 
+async fn capture(sandbox: &RunningSandbox, id: &str, key: &str, amount: &str) -> (u16, Value) {
+    let form = [("amount_to_capture", amount)];
+    answer(act(sandbox, id, "capture", key, &form)).await
+}
+
+async fn payments(sandbox: &RunningSandbox) -> i64 {
+    sqlx::query_scalar("SELECT count(*) FROM payment_intents")
+        .fetch_one(sandbox.pg.pool())
+        .await
+        .unwrap()
+}
+
 async fn held(sandbox: &RunningSandbox, key: &str) -> String {
     let (status, body) = answer(hold(sandbox, key, &[])).await;
-    assert_eq!(
-        (status, &body["status"]),
-        (200, &Value::from("requires_capture"))
-    );
+    assert_eq!(status, 200);
+    assert_eq!(body["status"], "requires_capture");
     body["id"].as_str().unwrap().to_owned()
 }
 
@@ -60,15 +70,9 @@ async fn repeating_a_key_returns_the_same_answer_and_has_one_effect() {
     let first = answer(hold(&sandbox, "k", &[])).await;
     assert_eq!(answer(hold(&sandbox, "k", &[])).await, first);
     let (status, body) = answer(hold(&sandbox, "k", &[("metadata[trip]", "other")])).await;
-    assert_eq!(
-        (status, &body["error"]["type"]),
-        (400, &Value::from("idempotency_error"))
-    );
-    let count: i64 = sqlx::query_scalar("SELECT count(*) FROM payment_intents")
-        .fetch_one(sandbox.pg.pool())
-        .await
-        .unwrap();
-    assert_eq!(count, 1);
+    assert_eq!(status, 400);
+    assert_eq!(body["error"]["type"], "idempotency_error");
+    assert_eq!(payments(&sandbox).await, 1);
 }
 
 #[tokio::test]
@@ -83,11 +87,7 @@ async fn concurrent_requests_with_one_key_have_one_effect() {
         "{answers:?}"
     );
     assert!(answers.iter().any(|(status, _)| *status == 200));
-    let count: i64 = sqlx::query_scalar("SELECT count(*) FROM payment_intents")
-        .fetch_one(sandbox.pg.pool())
-        .await
-        .unwrap();
-    assert_eq!(count, 1);
+    assert_eq!(payments(&sandbox).await, 1);
 }
 
 #[tokio::test]
@@ -104,36 +104,18 @@ async fn concurrent_requests_with_different_keys_all_succeed() {
 async fn a_hold_is_captured_or_cancelled_once_and_within_its_amount() {
     let sandbox = RunningSandbox::start().await;
     let id = held(&sandbox, "k1").await;
-    let (status, body) = answer(act(
-        &sandbox,
-        &id,
-        "capture",
-        "k2",
-        &[("amount_to_capture", "2001")],
-    ))
-    .await;
-    assert_eq!(
-        (status, &body["error"]["code"]),
-        (400, &Value::from("amount_too_large"))
-    );
-    let (status, body) = answer(act(
-        &sandbox,
-        &id,
-        "capture",
-        "k3",
-        &[("amount_to_capture", "1500")],
-    ))
-    .await;
+    let (status, body) = capture(&sandbox, &id, "k2", "2001").await;
+    assert_eq!(status, 400);
+    assert_eq!(body["error"]["code"], "amount_too_large");
+    let (status, body) = capture(&sandbox, &id, "k3", "1500").await;
     assert_eq!(
         (status, &body["status"], &body["amount_received"]),
         (200, &"succeeded".into(), &1_500.into())
     );
     for (verb, key) in [("capture", "k4"), ("cancel", "k5")] {
         let (status, body) = answer(act(&sandbox, &id, verb, key, &[])).await;
-        assert_eq!(
-            (status, &body["error"]["code"]),
-            (400, &Value::from("payment_intent_unexpected_state"))
-        );
+        assert_eq!(status, 400);
+        assert_eq!(body["error"]["code"], "payment_intent_unexpected_state");
     }
     let other = held(&sandbox, "k6").await;
     let (status, body) = answer(act(&sandbox, &other, "cancel", "k7", &[])).await;
@@ -200,16 +182,12 @@ async fn payments_are_listed_in_pages_with_the_newest_first() {
 async fn missing_and_invalid_requests_get_stripes_errors() {
     let sandbox = RunningSandbox::start().await;
     let (status, body) = answer(act(&sandbox, "pi_none", "capture", "k", &[])).await;
-    assert_eq!(
-        (status, &body["error"]["code"]),
-        (404, &Value::from("resource_missing"))
-    );
+    assert_eq!(status, 404);
+    assert_eq!(body["error"]["code"], "resource_missing");
     let (status, body) =
         answer(Client::new().get(format!("{}/v1/payment_intents/pi_none", sandbox.url()))).await;
-    assert_eq!(
-        (status, &body["error"]["type"]),
-        (404, &Value::from("invalid_request_error"))
-    );
+    assert_eq!(status, 404);
+    assert_eq!(body["error"]["type"], "invalid_request_error");
     let url = format!("{}/v1/payment_intents", sandbox.url());
     let (status, _) = answer(Client::new().post(url).form(&[("amount", "-1")])).await;
     assert_eq!(status, 400);
@@ -229,15 +207,8 @@ async fn faults_can_be_added_listed_and_cleared() {
         .await;
     assert_eq!(answer(hold(&sandbox, "k", &[])).await.0, 500);
     let url = format!("{}/sandbox/faults", sandbox.url());
-    assert_eq!(
-        answer(Client::new().get(&url))
-            .await
-            .1
-            .as_array()
-            .unwrap()
-            .len(),
-        1
-    );
+    let (_, rules) = answer(Client::new().get(&url)).await;
+    assert_eq!(rules.as_array().unwrap().len(), 1);
     let wrong = Client::new()
         .post(&url)
         .json(&serde_json::json!({"kind": "decline", "rate": 1.5}))

@@ -5,21 +5,14 @@ use hexcab_types::{Currency, Money};
 use uuid::Uuid;
 
 use super::{check, refused_by};
-use crate::rig::{Ride, Rig, refund_terms, request_key};
+use crate::rig::{Ride, Rig, request_key};
 
 /// Creates a captured ride with a tip and a refund that the processor has not answered yet.
 pub async fn with_tip_and_refund() -> (Rig, Ride, Uuid) {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
-    let tip = Money::new(200, Currency::Usd);
-    rig.intents
-        .tip(&request_key(), ride.trip, ride.rider, tip)
-        .await
-        .unwrap();
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(Some(1_000), true))
-        .await
-        .unwrap();
+    rig.tip(&ride, 200).await;
+    rig.request_refund(&ride, Some(1_000), true).await;
     let id = rig.intent(&ride).await.id.uuid();
     (rig, ride, id)
 }
@@ -68,15 +61,8 @@ async fn a_charge_or_refund_has_one_final_answer() {
 #[tokio::test]
 async fn a_trip_has_at_most_one_remainder_and_one_tip() {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.deliver(&ride.completed_with(2_500, 1_900)).await;
-    rig.run_due_steps().await;
-    let tip = Money::new(200, Currency::Usd);
-    rig.intents
-        .tip(&request_key(), ride.trip, ride.rider, tip)
-        .await
-        .unwrap();
+    let ride = rig.completed_ride_with(2_500, 1_900).await;
+    rig.tip(&ride, 200).await;
     let again = |kind: &str, driver: &str| {
         format!(
             "INSERT INTO extras (id, intent, kind, amount_minor, driver, state, created_at)
@@ -214,11 +200,9 @@ async fn refunds_of_a_remainder_cannot_exceed_it() {
 /// Creates a ride that cost 5.00 more than was held. The remainder is charged separately.
 async fn with_rest() -> (Rig, Uuid) {
     let rig = Rig::start().await;
-    let ride = Ride::new();
-    rig.deliver(&ride.requested()).await;
-    rig.run_due_steps().await;
-    rig.deliver(&ride.completed_with(2_500, 1_900)).await;
-    rig.run_due_steps().await;
+    let ride = rig.held().await;
+    rig.deliver_and_run(&ride.completed_with(2_500, 1_900))
+        .await;
     let tip = Money::new(200, Currency::Usd);
     let key = request_key();
     rig.intents
@@ -260,10 +244,7 @@ async fn additional_charges_and_refunds_have_known_kinds_and_one_payment_each() 
     .await;
     let (rig, ride, _) = with_tip_and_refund().await;
     rig.run_due_steps().await;
-    rig.intents
-        .refund(&request_key(), ride.trip, &refund_terms(Some(1), false))
-        .await
-        .unwrap();
+    rig.request_refund(&ride, Some(1), false).await;
     let first = "SELECT max(processor_id) FROM refunds";
     check(
         &rig,

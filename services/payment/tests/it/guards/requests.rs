@@ -1,11 +1,10 @@
 //! Constraints for steps, requests and payouts.
 
-use hexcab_payment::{intents::domain::State, payouts::store::payouts::PayoutRequest};
-use hexcab_types::Currency;
+use hexcab_payment::intents::domain::State;
 use uuid::Uuid;
 
 use super::{charges::with_tip_and_refund, check, held_and_captured, refused_by};
-use crate::rig::{Ride, Rig, request_key};
+use crate::rig::{ALL_DRIVERS, Ride, Rig};
 
 #[tokio::test]
 async fn each_step_has_a_fixed_position_and_occurs_once() {
@@ -66,8 +65,7 @@ async fn a_settlement_cannot_finish_without_its_result() {
         .add_fault(serde_json::json!({"kind": "decline", "rider": declined.rider.to_string()}))
         .await;
     for ride in [&held, &declined] {
-        rig.deliver(&ride.requested()).await;
-        rig.run_due_steps().await;
+        rig.deliver_and_run(&ride.requested()).await;
     }
     rig.deliver(&declined.completed(2_000)).await;
     let held = rig.intent(&held).await;
@@ -88,19 +86,7 @@ async fn a_payout_cannot_exceed_what_is_owed_or_change() {
     let rig = Rig::start().await;
     let ride = rig.completed_ride(2_000).await;
     let other = rig.completed_ride(2_000).await;
-    let request = PayoutRequest {
-        currency: Currency::Usd,
-        as_of: None,
-        minimum: None,
-        accounts: None,
-    };
-    let batch = rig
-        .payouts
-        .pay_out(&request_key(), request)
-        .await
-        .unwrap()
-        .id
-        .uuid();
+    let batch = rig.pay_out(ALL_DRIVERS).await.id.uuid();
     let driver = ride.driver.uuid();
     let second = |state: &str| {
         let id = Uuid::now_v7();
@@ -230,14 +216,8 @@ async fn a_payout_cannot_exceed_what_is_owed_or_change() {
     )
     .await;
     // The ledger has a pending transfer for another driver, but it is 1 cent more than we owe them.
-    rig.payouts
-        .confirm(
-            &request_key(),
-            batch.into(),
-            &[(other.driver, "x".to_owned())],
-        )
-        .await
-        .unwrap();
+    rig.confirm_payout(batch.into(), &[(other.driver, "x".to_owned())])
+        .await;
     let id = Uuid::now_v7();
     let transfer = |to: Uuid, amount: i64, reference: Uuid| {
         format!(

@@ -5,15 +5,8 @@ use hexcab_testkit::eventually;
 use reqwest::Client;
 use serde_json::{Value, json};
 
-use super::{act, answer, held, hold};
+use super::{answer, capture, held, hold, payments};
 use crate::fixture::RunningSandbox;
-
-async fn payments(sandbox: &RunningSandbox) -> i64 {
-    sqlx::query_scalar("SELECT count(*) FROM payment_intents")
-        .fetch_one(sandbox.pg.pool())
-        .await
-        .unwrap()
-}
 
 #[tokio::test]
 async fn a_stored_error_is_replayed_with_a_header() {
@@ -43,13 +36,9 @@ async fn a_declined_request_is_declined_again_for_the_same_key() {
     assert_eq!(first.0, 402);
     assert_eq!(answer(hold(&sandbox, "k", &[])).await, first);
     let id = held(&sandbox, "k2").await;
-    let form = [("amount_to_capture", "2001")];
-    let wrong = answer(act(&sandbox, &id, "capture", "c", &form)).await;
+    let wrong = capture(&sandbox, &id, "c", "2001").await;
     assert_eq!(wrong.0, 400);
-    assert_eq!(
-        answer(act(&sandbox, &id, "capture", "c", &form)).await,
-        wrong
-    );
+    assert_eq!(capture(&sandbox, &id, "c", "2001").await, wrong);
 }
 
 #[tokio::test]
@@ -62,10 +51,8 @@ async fn a_request_is_completed_after_the_caller_disconnects() {
     }
     assert_eq!(payments(&sandbox).await, 0, "the request is still delayed");
     let (status, body) = answer(hold(&sandbox, "k", &[])).await;
-    assert_eq!(
-        (status, &body["error"]["code"]),
-        (409, &json!("idempotency_key_in_use"))
-    );
+    assert_eq!(status, 409);
+    assert_eq!(body["error"]["code"], "idempotency_key_in_use");
     sandbox.clear_faults().await;
     eventually(|| async { (payments(&sandbox).await == 1).then_some(()) }).await;
 }

@@ -3,7 +3,7 @@
 use reqwest::Client;
 use serde_json::{Value, json};
 
-use super::{HOLD, act, answer, held, hold};
+use super::{HOLD, act, answer, capture, held, hold};
 use crate::fixture::RunningSandbox;
 
 async fn get(sandbox: &RunningSandbox, path: &str) -> Value {
@@ -60,22 +60,14 @@ async fn a_hold_can_be_incremented_and_then_captured() {
     let declined = json!({"kind": "decline", "on": "raise", "code": "insufficient_funds"});
     sandbox.add_fault(declined).await;
     let (status, body) = raise("r3", "9000").await;
-    assert_eq!(
-        (status, &body["error"]["decline_code"]),
-        (402, &json!("insufficient_funds"))
-    );
+    assert_eq!(status, 402);
+    assert_eq!(body["error"]["decline_code"], "insufficient_funds");
     assert_eq!(
         body["error"]["payment_intent"]["amount"], 2_600,
         "the hold is unchanged"
     );
-    let capture = act(
-        &sandbox,
-        &id,
-        "capture",
-        "c",
-        &[("amount_to_capture", "2600")],
-    );
-    assert_eq!(answer(capture).await.1["amount_received"], 2_600);
+    let (_, captured) = capture(&sandbox, &id, "c", "2600").await;
+    assert_eq!(captured["amount_received"], 2_600);
     assert_eq!(
         raise("r4", "2700").await.0,
         400,
@@ -89,10 +81,8 @@ async fn a_card_without_incremental_authorization_returns_an_error() {
     let id = held(&sandbox, "k").await;
     let form = [("amount", "2600")];
     let (status, body) = answer(act(&sandbox, &id, "increment_authorization", "r", &form)).await;
-    assert_eq!(
-        (status, &body["error"]["type"]),
-        (400, &json!("invalid_request_error"))
-    );
+    assert_eq!(status, 400);
+    assert_eq!(body["error"]["type"], "invalid_request_error");
 }
 
 #[tokio::test]
@@ -140,10 +130,8 @@ async fn refunds_cannot_exceed_the_captured_amount() {
     let id = taken(&sandbox, "k").await;
     assert_eq!(refund(&sandbox, &id, "r1", "1500").await.0, 200);
     let (status, body) = refund(&sandbox, &id, "r2", "501").await;
-    assert_eq!(
-        (status, &body["error"]["code"]),
-        (400, &json!("amount_too_large"))
-    );
+    assert_eq!(status, 400);
+    assert_eq!(body["error"]["code"], "amount_too_large");
     let (_, second) = refund(&sandbox, &id, "r3", "500").await;
     let (_, again) = refund(&sandbox, &id, "r3", "500").await;
     assert_eq!(second, again);
@@ -178,10 +166,8 @@ async fn a_failed_refund_can_be_made_again() {
     let (_, created) = refund(&sandbox, &id, "r1", "2000").await;
     let path = format!("refunds/{}/fail", created["id"].as_str().unwrap());
     let failed = sandbox.trigger(&path, json!({})).await;
-    assert_eq!(
-        (&failed["status"], &failed["failure_reason"]),
-        (&json!("failed"), &json!("expired_or_canceled_card"))
-    );
+    assert_eq!(failed["status"], "failed");
+    assert_eq!(failed["failure_reason"], "expired_or_canceled_card");
     assert_eq!(refund(&sandbox, &id, "r2", "2000").await.0, 200);
 }
 
@@ -192,15 +178,11 @@ async fn a_payment_has_one_dispute_whose_decision_can_change() {
     let dispute = sandbox
         .trigger("disputes", json!({"payment_intent": id}))
         .await;
-    assert_eq!(
-        (&dispute["amount"], &dispute["status"]),
-        (&2_000.into(), &json!("needs_response"))
-    );
+    assert_eq!(dispute["amount"], 2_000);
+    assert_eq!(dispute["status"], "needs_response");
     let (status, body) = refund(&sandbox, &id, "r", "1").await;
-    assert_eq!(
-        (status, &body["error"]["code"]),
-        (400, &json!("charge_disputed"))
-    );
+    assert_eq!(status, 400);
+    assert_eq!(body["error"]["code"], "charge_disputed");
     let name = dispute["id"].as_str().unwrap();
     let lost = sandbox
         .trigger(&format!("disputes/{name}/close"), json!({"status": "lost"}))
@@ -234,10 +216,8 @@ async fn an_expired_hold_cannot_be_captured() {
     let expired = sandbox
         .trigger(&format!("payment_intents/{id}/expire"), json!({}))
         .await;
-    assert_eq!(
-        (&expired["status"], &expired["cancellation_reason"]),
-        (&json!("canceled"), &json!("automatic"))
-    );
+    assert_eq!(expired["status"], "canceled");
+    assert_eq!(expired["cancellation_reason"], "automatic");
     assert_eq!(answer(act(&sandbox, &id, "capture", "c", &[])).await.0, 400);
     let guard = "UPDATE payment_intents SET status = 'requires_capture', canceled_at = NULL";
     let error = sqlx::query(guard)
