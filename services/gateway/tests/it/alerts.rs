@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use crate::{
     fleets::{ACME, of_acme, trip_of_acme},
-    harness::{Harness, driver, evening, id, trip},
+    harness::{Harness, HttpResponse, driver, evening, id, trip},
     peers::{ACCOUNT, FakeServer, GrpcResult, refuse},
 };
 
@@ -98,6 +98,12 @@ impl AlertService for FakeServer {
     }
 }
 
+const OPERATOR: &str = "operators/00000000-0000-0000-0000-000000000007";
+
+async fn open_alerts(harness: &Harness, operator: &str) -> HttpResponse {
+    harness.user(operator).get("/v1/operator/alerts").await
+}
+
 fn ride() -> Trip {
     Trip {
         driver: driver(),
@@ -117,8 +123,7 @@ async fn an_sos_is_the_first_open_alert_however_many_others_are_newer() {
     let others = (0..600).map(|_| alert(AlertKind::Detour));
     let all = [sos.clone()].into_iter().chain(others);
     harness.peers.alerts.lock().extend(all);
-    let operator = format!("operators/{}", Uuid::from_u128(7));
-    let open = harness.user(&operator).get("/v1/operator/alerts").await;
+    let open = open_alerts(&harness, OPERATOR).await;
     assert_eq!(open.body["alerts"][0]["id"], id(&sos.name));
     assert_eq!(open.body["alerts"].as_array().unwrap().len(), 501);
 }
@@ -128,29 +133,23 @@ async fn an_operator_sees_an_sos_takes_it_and_closes_it() {
     let harness = Harness::open().await;
     let trip = ride();
     harness.peers.put(&trip);
-    let operator = format!("operators/{}", Uuid::from_u128(7));
-    let operator = harness.user(&operator);
+    let operator = harness.user(OPERATOR);
     let before = operator.get("/v1/operator/alerts").await;
     assert_eq!(before.body["alerts"], json!([]));
 
     // The app knows only where it is. The gateway finds the trip.
     let sos = json!({"position": {"lat": 37.77, "lon": -122.41}});
     let answer = harness.user(&trip.rider).post("/v1/sos", sos).await;
-    assert_eq!(
-        (answer.status, &answer.body["stored"]),
-        (201, &json!(true)),
-        "{answer:?}"
-    );
+    assert_eq!(answer.status, 201, "{answer:?}");
+    assert_eq!(answer.body["stored"], true, "{answer:?}");
     let version = before.body["version"].as_str().unwrap();
     let open = operator
         .get(&format!("/v1/operator/alerts?after={version}"))
         .await;
     let alert = &open.body["alerts"][0];
     assert_eq!(alert["id"], answer.body["id"]);
-    assert_eq!(
-        (&alert["kind"], &alert["from"]),
-        (&json!("SOS"), &json!("rider"))
-    );
+    assert_eq!(alert["kind"], "SOS");
+    assert_eq!(alert["from"], "rider");
     assert_eq!(alert["trip"], id(&trip.name));
     assert_eq!(alert["driver"], id(&trip.driver));
 
@@ -168,31 +167,18 @@ async fn an_operator_sees_an_sos_takes_it_and_closes_it() {
 async fn an_sos_reaches_operators_while_it_cannot_be_stored() {
     let harness = Harness::open().await;
     let driver = driver();
-    for _ in 0..2 {
-        harness
-            .peers
-            .fail_next("raise_sos", Status::unavailable("down"));
-    }
-    harness
-        .peers
-        .fail_next("list_trips", Status::unavailable("down"));
+    harness.fail_calls("raise_sos", 2, &Status::unavailable("down"));
+    harness.fail_calls("list_trips", 1, &Status::unavailable("down"));
     // An invalid position is no reason to refuse a call for help.
     let sos = json!({"city": "sf", "position": {"lat": 200.0, "lon": 0.0}});
     let answer = harness.user(&driver).post("/v1/sos", sos.clone()).await;
-    assert_eq!(
-        (answer.status, &answer.body["stored"]),
-        (201, &json!(false)),
-        "{answer:?}"
-    );
-    let operator = format!("operators/{}", Uuid::from_u128(7));
-    let operator = harness.user(&operator);
+    assert_eq!(answer.status, 201, "{answer:?}");
+    assert_eq!(answer.body["stored"], false, "{answer:?}");
+    let operator = harness.user(OPERATOR);
     let open = operator.get("/v1/operator/alerts").await;
     let alert = &open.body["alerts"][0];
-    assert_eq!(
-        (&alert["id"], &alert["from"]),
-        (&answer.body["id"], &json!("driver")),
-        "{open:?}"
-    );
+    assert_eq!(alert["id"], answer.body["id"], "{open:?}");
+    assert_eq!(alert["from"], "driver", "{open:?}");
     // The gateway repeats it until it is stored.
     hexcab_testkit::eventually(async || {
         let open = operator.get("/v1/operator/alerts").await;
@@ -205,10 +191,7 @@ async fn an_sos_reaches_operators_while_it_cannot_be_stored() {
 #[tokio::test]
 async fn an_sos_that_cannot_be_stored_shows_when_it_was_raised() {
     let harness = Harness::open().await;
-    for _ in 0..1_000 {
-        let down = Status::unavailable("down");
-        harness.peers.fail_next("raise_sos", down);
-    }
+    harness.fail_calls("raise_sos", 1_000, &Status::unavailable("down"));
     let answer = harness.user(&driver()).post("/v1/sos", json!({})).await;
     assert_eq!(answer.body["stored"], false, "{answer:?}");
     harness.clock.advance(Duration::from_secs(300));
@@ -220,8 +203,7 @@ async fn an_sos_that_cannot_be_stored_shows_when_it_was_raised() {
         (tries > 2).then_some(())
     })
     .await;
-    let operator = format!("operators/{}", Uuid::from_u128(7));
-    let open = harness.user(&operator).get("/v1/operator/alerts").await;
+    let open = open_alerts(&harness, OPERATOR).await;
     let alert = &open.body["alerts"][0];
     assert_eq!(alert["id"], answer.body["id"], "{open:?}");
     assert_eq!(alert["created_at"], json!(evening()));
@@ -264,11 +246,7 @@ async fn an_alert_about_a_trip_stays_with_its_fleet_when_the_driver_moves() {
         .lock()
         .extend([before_joining, before_leaving, without_trip]);
 
-    let open = harness
-        .user(&of_acme())
-        .get("/v1/operator/alerts")
-        .await
-        .body;
+    let open = open_alerts(&harness, &of_acme()).await.body;
     let seen: Vec<Value> = open["alerts"]
         .as_array()
         .unwrap()
@@ -287,11 +265,7 @@ async fn only_operators_who_can_help_get_the_phone_number_of_an_sos() {
     });
     for (role, has_phone) in [("dispatcher", true), ("viewer", false)] {
         let operator = format!("roles/{role}/operators/{}", Uuid::new_v4());
-        let open = harness
-            .user(&operator)
-            .get("/v1/operator/alerts")
-            .await
-            .body;
+        let open = open_alerts(&harness, &operator).await.body;
         assert_eq!(open["alerts"][0]["from"], "rider");
         assert_eq!(open["alerts"][0]["phone"].is_string(), has_phone, "{role}");
     }

@@ -12,7 +12,7 @@ use tonic::{Code, Request, Response};
 use uuid::Uuid;
 
 use crate::{
-    harness::{Harness, HttpResponse, Ws, driver, id, now_s, read, rider},
+    harness::{Harness, HttpResponse, Ws, driver, id, now_s, operator, read, rider},
     peers::{ACCOUNT, FakeServer, GrpcResult, SESSION, refuse},
 };
 
@@ -73,7 +73,12 @@ struct Browser<'a> {
     cookie: String,
 }
 
-impl Browser<'_> {
+impl<'a> Browser<'a> {
+    fn signed_in(harness: &'a Harness, user: &str) -> Self {
+        let cookie = format!("hexcab=browser-{user}");
+        Self { harness, cookie }
+    }
+
     async fn call(&self, method: &str, path: &str, is_web_app: bool) -> HttpResponse {
         let method = method.parse().unwrap();
         let request = reqwest::Client::new()
@@ -121,10 +126,8 @@ async fn a_browser_gets_a_cookie_and_no_token() {
     };
     for _ in 0..2 {
         let me = browser.call("GET", "/v1/sessions/current", false).await;
-        assert_eq!(
-            (&me.body["role"], &me.body["id"]),
-            (&json!("RIDER"), &json!(id(ACCOUNT)))
-        );
+        assert_eq!(me.body["role"], "RIDER");
+        assert_eq!(me.body["id"], id(ACCOUNT));
         assert_eq!(me.body["phone"], "+14155550100");
     }
     assert_eq!(harness.peers.calls("find_browser_session").len(), 1);
@@ -138,11 +141,7 @@ async fn a_browser_gets_a_cookie_and_no_token() {
         deleted.starts_with("hexcab=;") && deleted.ends_with("Max-Age=0"),
         "{deleted}"
     );
-    let ended = harness.peers.calls("end_sessions").remove(0);
-    assert!(
-        ended.body.contains(ACCOUNT) && ended.body.contains(SESSION),
-        "{ended:?}"
-    );
+    harness.assert_sent("end_sessions", &[ACCOUNT, SESSION]);
     let failure = refuse(Code::Unauthenticated, "SESSION_ENDED");
     harness.peers.fail_next("find_browser_session", failure);
     let after = browser.call("GET", "/v1/trips", false).await;
@@ -152,16 +151,12 @@ async fn a_browser_gets_a_cookie_and_no_token() {
 #[tokio::test]
 async fn a_browser_can_do_what_its_user_may_do() {
     let harness = Harness::open().await;
-    let operator = format!("operators/{}", Uuid::new_v4());
     for (user, own, foreign) in [
         (rider(), "/v1/trips", "/v1/operator/trips"),
         (driver(), "/v1/driver/current", "/v1/operator/trips"),
-        (operator, "/v1/operator/trips", "/v1/driver/current"),
+        (operator(), "/v1/operator/trips", "/v1/driver/current"),
     ] {
-        let browser = Browser {
-            harness: &harness,
-            cookie: format!("hexcab=browser-{user}"),
-        };
+        let browser = Browser::signed_in(&harness, &user);
         let own = browser.call("GET", own, false).await;
         assert_eq!(own.status, 200, "{own:?}");
         let foreign = browser.call("GET", foreign, false).await;
@@ -172,10 +167,7 @@ async fn a_browser_can_do_what_its_user_may_do() {
 #[tokio::test]
 async fn an_operator_who_was_signed_out_cannot_manage_keys() {
     let harness = Harness::open().await;
-    let browser = Browser {
-        harness: &harness,
-        cookie: format!("hexcab=browser-operators/{}", Uuid::new_v4()),
-    };
+    let browser = Browser::signed_in(&harness, &operator());
     let path = format!("/v1/operator/keys/{}", Uuid::new_v4());
     let ended = browser.call("DELETE", &path, true).await;
     assert_eq!(ended.status, 204, "{ended:?}");
@@ -190,12 +182,8 @@ async fn an_operator_who_was_signed_out_cannot_manage_keys() {
 #[tokio::test]
 async fn who_was_signed_out_cannot_change_what_lasts_longer_than_their_token() {
     let harness = Harness::open().await;
-    let signed_in = |user: String| Browser {
-        harness: &harness,
-        cookie: format!("hexcab=browser-{user}"),
-    };
-    let rider = signed_in(rider());
-    let driver = signed_in(driver());
+    let rider = Browser::signed_in(&harness, &rider());
+    let driver = Browser::signed_in(&harness, &driver());
     for (user, method, path) in [
         (&rider, "PUT", "/v1/account/phone"),
         (&rider, "POST", "/v1/devices"),
@@ -216,10 +204,7 @@ async fn who_was_signed_out_cannot_change_what_lasts_longer_than_their_token() {
 #[tokio::test]
 async fn a_websocket_of_a_browser_needs_its_origin_and_ends_with_the_session() {
     let harness = Harness::with(|config| config.auth.session_cache_ms = 50).await;
-    let browser = Browser {
-        harness: &harness,
-        cookie: format!("hexcab=browser-{}", rider()),
-    };
+    let browser = Browser::signed_in(&harness, &rider());
     match browser.ws("/v1/rider/ws", "https://evil.example").await {
         Err(tungstenite::Error::Http(answer)) => assert_eq!(answer.status(), 403),
         other => panic!("{:?}", other.err()),
@@ -230,11 +215,7 @@ async fn a_websocket_of_a_browser_needs_its_origin_and_ends_with_the_session() {
     assert_eq!(ws.receive().await["type"], "error");
     let failure = refuse(Code::NotFound, "SESSION_NOT_FOUND");
     harness.peers.fail_next("get_session", failure);
-    let end = ws.receive_all().await.1.expect("a close frame");
-    assert_eq!(
-        (u16::from(end.code), end.reason.as_str()),
-        (1008, "TOKEN_EXPIRED")
-    );
+    ws.closed_with(1008, "TOKEN_EXPIRED").await;
 }
 
 #[tokio::test]
@@ -258,11 +239,11 @@ async fn keys_change_while_clients_are_connected() {
         harness.peers.signing_keys.lock().insert(0, key);
         eventually(async || (new.get("/v1/trips").await.status == 200).then_some(())).await;
         assert_eq!(old.get("/v1/trips").await.status, 200);
-        let published = read(reqwest::Client::new().get(harness.url("/.well-known/jwks.json")));
+        let published = harness.get("/.well-known/jwks.json");
         assert_eq!(published.await.body["keys"][0]["kid"], pair.kid);
     }
     // Other systems can verify the tokens of the first key, too.
-    let published = read(reqwest::Client::new().get(harness.url("/.well-known/jwks.json"))).await;
+    let published = harness.get("/.well-known/jwks.json").await;
     assert_eq!(published.body["keys"].as_array().unwrap().len(), 3);
     connected.send_text("hello").await;
     assert_eq!(connected.receive().await["type"], "error");

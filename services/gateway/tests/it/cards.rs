@@ -12,6 +12,7 @@ use tonic::{Code, Request, Response};
 use uuid::Uuid;
 
 use crate::{
+    bookings::with_key,
     harness::{Harness, id, rider, trip, usd},
     peers::{FakeServer, GrpcResult, record_only, refuse, signed_quote},
 };
@@ -160,14 +161,9 @@ fn debt_refund() -> payment::DebtRefund {
     }
 }
 
-async fn open() -> Harness {
-    // The fakes of all services have one address.
-    Harness::with(|config| config.peers.payment = config.peers.trip.clone()).await
-}
-
 #[tokio::test]
 async fn a_rider_uses_only_own_cards_and_debts() {
-    let harness = open().await;
+    let harness = Harness::with_payment().await;
     let name = rider();
     let me = harness.user(&name);
     let shown = json!({
@@ -182,18 +178,14 @@ async fn a_rider_uses_only_own_cards_and_debts() {
     let added = me.post("/v1/cards", page).await;
     assert_eq!((added.status, added.body), (201, json!({"url": PAGE})));
     let listed = me.get("/v1/cards").await;
-    assert_eq!(
-        (listed.status, listed.body),
-        (200, json!({"cards": [&shown]}))
-    );
+    assert_eq!(listed.status, 200);
+    assert_eq!(listed.body, json!({"cards": [&shown]}));
     let chosen = me.post(&format!("{of_card}/default"), json!({})).await;
     assert_eq!((chosen.status, chosen.body), (200, shown));
     assert_eq!(me.delete(&of_card).await.status, 204);
     let debts = me.get("/v1/debts").await;
-    assert_eq!(
-        (debts.status, debts.body),
-        (200, json!({"debts": [&amount]}))
-    );
+    assert_eq!(debts.status, 200);
+    assert_eq!(debts.body, json!({"debts": [&amount]}));
     let paid = me.post("/v1/debts/pay", debt).await;
     let expected = json!({"url": PAGE, "amount": amount});
     assert_eq!((paid.status, paid.body), (201, expected));
@@ -206,17 +198,13 @@ async fn a_rider_uses_only_own_cards_and_debts() {
         ("list_debts", ""),
         ("pay_debt", "https://rides.example/debts"),
     ] {
-        let call = harness.peers.calls(method).remove(0);
-        assert!(
-            call.body.contains(&name) && call.body.contains(part),
-            "{call:?}"
-        );
+        harness.assert_sent(method, &[&name, part]);
     }
 }
 
 #[tokio::test]
 async fn a_repeated_request_for_a_page_has_the_same_request_id() {
-    let harness = open().await;
+    let harness = Harness::with_payment().await;
     let name = rider();
     let me = harness.user(&name);
     let key = Uuid::new_v4().to_string();
@@ -232,7 +220,7 @@ async fn a_repeated_request_for_a_page_has_the_same_request_id() {
 
 #[tokio::test]
 async fn a_refused_request_about_cards_has_a_reason() {
-    let harness = open().await;
+    let harness = Harness::with_payment().await;
     let name = rider();
     let me = harness.user(&name);
     me.delete("/v1/cards/this")
@@ -270,29 +258,21 @@ async fn a_fleet_without_a_processor_takes_no_cards() {
         ),
         ("/v1/trips", json!({"quote_token": token})),
     ] {
-        let key = Uuid::now_v7().to_string();
-        let headers = [("idempotency-key", key.as_str())];
-        let answer = me.post_with(path, &headers, body).await;
+        let answer = with_key(&me, path, body).await;
         answer.refused(409, "CARDS_NOT_TAKEN");
     }
-    let key = Uuid::now_v7().to_string();
-    let headers = [("idempotency-key", key.as_str())];
     let in_cash = json!({"quote_token": token, "payment_method": "CASH"});
-    let answer = me.post_with("/v1/trips", &headers, in_cash).await;
+    let answer = with_key(&me, "/v1/trips", in_cash).await;
     assert_eq!(answer.status, 201, "{answer:?}");
 }
 
 #[tokio::test]
 async fn payment_is_asked_about_a_chosen_card_and_debts_before_a_trip() {
-    let harness = open().await;
+    let harness = Harness::with_payment().await;
     let name = rider();
     let me = harness.user(&name);
     let quoted = Uuid::now_v7();
-    let request = async |body: Value| {
-        let key = Uuid::now_v7().to_string();
-        let headers = [("idempotency-key", key.as_str())];
-        me.post_with("/v1/trips", &headers, body).await
-    };
+    let request = async |body: Value| with_key(&me, "/v1/trips", body).await;
     let usual = json!({"quote_token": quote(quoted, false)});
     let with_card = json!({"quote_token": quote(quoted, false), "card": id(CARD)});
     let after_debts = json!({"quote_token": quote(quoted, true)});
@@ -334,37 +314,27 @@ async fn payment_is_asked_about_a_chosen_card_and_debts_before_a_trip() {
 
 #[tokio::test]
 async fn an_operator_refunds_the_payment_of_a_debt() {
-    let harness = open().await;
+    let harness = Harness::with_payment().await;
     let name = rider();
     let operator = format!("operators/{}", Uuid::now_v7());
     let me = harness.user(&operator);
     let path = format!("/v1/operator/riders/{}/debt-payments", id(&name));
     let listed = me.get(&path).await;
     let payment = &listed.body["payments"][0];
-    assert_eq!(
-        (listed.status, &payment["id"]),
-        (200, &json!(id(DEBT_PAYMENT)))
-    );
+    assert_eq!(listed.status, 200);
+    assert_eq!(payment["id"], id(DEBT_PAYMENT));
     assert_eq!(payment["refunds"][0]["state"], "AWAITED");
     let path = format!("/v1/operator/debt-payments/{}/refund", id(DEBT_PAYMENT));
     let body = json!({"amount": {"amount_minor": 100, "currency": "USD"}, "reason": "our fault"});
-    let key = Uuid::now_v7().to_string();
-    let headers = [("idempotency-key", key.as_str())];
-    let refund = me.post_with(&path, &headers, body).await;
-    assert_eq!(
-        (refund.status, &refund.body["reason"]),
-        (201, &json!("our fault"))
-    );
-    let call = harness.peers.calls("refund_debt_payment").remove(0);
-    assert!(
-        call.body.contains(DEBT_PAYMENT) && call.body.contains(&operator),
-        "{call:?}"
-    );
+    let refund = with_key(&me, &path, body).await;
+    assert_eq!(refund.status, 201);
+    assert_eq!(refund.body["reason"], "our fault");
+    harness.assert_sent("refund_debt_payment", &[DEBT_PAYMENT, &operator]);
 }
 
 #[tokio::test]
 async fn the_form_of_an_invoice_leads_to_the_processor_and_back() {
-    let harness = open().await;
+    let harness = Harness::with_payment().await;
     let headers = [("x-forwarded-proto", "https"), ("host", "taxi.example")];
     for (key, status, location) in [
         ("open", 303, Some(PAGE)),
@@ -372,10 +342,8 @@ async fn the_form_of_an_invoice_leads_to_the_processor_and_back() {
         ("tiny", 409, None),
         ("wrong", 404, None),
     ] {
-        let form = reqwest::Client::builder()
-            .redirect(reqwest::redirect::Policy::none())
-            .build()
-            .unwrap()
+        let form = harness
+            .client
             .post(harness.url(&format!("/invoices/{key}/pay")));
         let sent = headers
             .iter()
@@ -385,22 +353,15 @@ async fn the_form_of_an_invoice_leads_to_the_processor_and_back() {
             .headers()
             .get("location")
             .map(|url| url.to_str().unwrap());
-        assert_eq!(
-            (answer.status().as_u16(), next),
-            (status, location),
-            "{key}"
-        );
+        assert_eq!(answer.status().as_u16(), status, "{key}");
+        assert_eq!(next, location, "{key}");
     }
-    let call = harness.peers.calls("pay_invoice").remove(0);
-    assert!(
-        call.body.contains("https://taxi.example/invoices/open"),
-        "{call:?}"
-    );
+    harness.assert_sent("pay_invoice", &["https://taxi.example/invoices/open"]);
 }
 
 #[tokio::test]
 async fn an_operator_reads_the_balance_of_a_customer_in_the_currency_of_its_city() {
-    let harness = open().await;
+    let harness = Harness::with_payment().await;
     let me = harness.user(&format!("operators/{}", Uuid::now_v7()));
     let path = format!("/v1/operator/customers/{}/balance", Uuid::now_v7());
     let balance = me.get(&path).await.body;

@@ -3,8 +3,7 @@
 use futures::{StreamExt as _, future::join_all};
 use hexcab_chassis::Tasks;
 use hexcab_proto::trip::v1::{
-    OfferAccepted, OfferExpired, OfferMade, State, Trip, TripCancelled, TripCompleted,
-    trip_event::Event,
+    OfferAccepted, OfferExpired, State, Trip, TripCancelled, TripCompleted, trip_event::Event,
 };
 use hexcab_testkit::{Broker, eventually};
 use serde_json::{Value, json};
@@ -14,21 +13,13 @@ use tokio::{
     time::timeout,
 };
 use tokio_tungstenite::tungstenite::Message;
-use tonic::Code;
+use tonic::{Code, Status};
 use uuid::Uuid;
 
 use crate::{
-    harness::{Harness, TEST_TIMEOUT, Ws, driver, id, offered, ping, rider, then},
+    harness::{Harness, TEST_TIMEOUT, Ws, driver, id, offer_made, offered, ping, rider, then},
     peers::{self, Peers, refuse},
 };
-
-fn made(driver: &str) -> Event {
-    Event::OfferMade(OfferMade {
-        driver: driver.to_owned(),
-        epoch: 1,
-        ..OfferMade::default()
-    })
-}
 
 fn accepted(driver: &str) -> Event {
     Event::OfferAccepted(OfferAccepted {
@@ -64,28 +55,22 @@ async fn an_offer_is_pushed_and_accepted() {
     let mut app = harness.user(&name).ws("/v1/driver/ws?city=sf").await;
     let ride = offered(&name, 2);
     harness.peers.put(&ride);
-    harness.publish_as(&ride, made(&name)).await;
+    harness.publish_as(&ride, offer_made(&name)).await;
     let offer = app.receive().await;
-    assert_eq!(
-        (&offer["type"], &offer["trip"]),
-        (&json!("offer"), &json!(id(&ride.name)))
-    );
-    assert_eq!(
-        (&offer["pickup_eta_s"], &offer["driver_pay"]["amount_minor"]),
-        (&json!(120), &json!(1_100))
-    );
+    assert_eq!(offer["type"], "offer");
+    assert_eq!(offer["trip"], id(&ride.name));
+    assert_eq!(offer["pickup_eta_s"], 120);
+    assert_eq!(offer["driver_pay"]["amount_minor"], 1_100);
     assert_eq!(offer["traceparent"], ride.traceparent);
     let key = Uuid::new_v4().to_string();
     app.send(json!({"type": "accept", "request_id": key, "trip": id(&ride.name), "epoch": 1}))
         .await;
     let result = app.receive().await;
-    assert_eq!(
-        (&result["type"], &result["ok"], &result["request_id"]),
-        (&json!("result"), &json!(true), &json!(key))
-    );
+    assert_eq!(result["type"], "result");
+    assert_eq!(result["ok"], true);
+    assert_eq!(result["request_id"], json!(key));
     assert_eq!(result["trip"]["state"], "EN_ROUTE");
-    let call = harness.peers.calls("accept_offer").remove(0);
-    assert!(call.body.contains(&name), "{call:?}");
+    harness.assert_sent("accept_offer", &[&name]);
     harness
         .publish_as(&then(&ride, State::EnRoute, &name), accepted(&name))
         .await;
@@ -132,10 +117,10 @@ async fn repeated_and_late_events_give_one_message_per_version_in_order() {
     let done = then(&riding, State::Completed, &name);
     let any = || Event::Completed(TripCompleted::default());
     for (trip, event) in [
-        (&offer, made(&name)),
-        (&offer, made(&name)),
+        (&offer, offer_made(&name)),
+        (&offer, offer_made(&name)),
         (&taken, accepted(&name)),
-        (&offer, made(&name)),
+        (&offer, offer_made(&name)),
         (&riding, any()),
         (&there, any()),
         (&taken, accepted(&name)),
@@ -146,7 +131,7 @@ async fn repeated_and_late_events_give_one_message_per_version_in_order() {
         harness.publish_as(trip, event).await;
     }
     let last = offered(&name, 2);
-    harness.publish_as(&last, made(&name)).await;
+    harness.publish_as(&last, offer_made(&name)).await;
     let mut received = Vec::new();
     while received.len() < 5 {
         received.push(summary(&app.receive().await));
@@ -169,7 +154,7 @@ async fn a_driver_is_notified_when_they_lose_a_trip() {
     let mut one = harness.user(&first).ws("/v1/driver/ws?city=sf").await;
     let mut two = harness.user(&second).ws("/v1/driver/ws?city=sf").await;
     let offer = offered(&first, 2);
-    harness.publish_as(&offer, made(&first)).await;
+    harness.publish_as(&offer, offer_made(&first)).await;
     assert_eq!(summary(&one.receive().await), "offer 1");
     let open = then(&offer, State::Requested, "");
     harness.publish_as(&open, expired(&first)).await;
@@ -178,14 +163,8 @@ async fn a_driver_is_notified_when_they_lose_a_trip() {
     harness.publish_as(&taken, accepted(&second)).await;
     assert_eq!(summary(&two.receive().await), r#""EN_ROUTE" v4 true"#);
     let cancelled = then(&taken, State::Cancelled, &second);
-    harness
-        .publish_as(
-            &cancelled,
-            Event::Cancelled(TripCancelled {
-                driver: second.clone(),
-            }),
-        )
-        .await;
+    let cancellation = Event::Cancelled(TripCancelled { driver: second });
+    harness.publish_as(&cancelled, cancellation).await;
     assert_eq!(summary(&two.receive().await), r#""CANCELLED" v5 false"#);
 }
 
@@ -201,9 +180,9 @@ async fn an_outdated_offer_is_not_sent() {
     harness.publish_as(&gone, expired(&name)).await;
     assert_eq!(summary(&witness.receive().await), r#""REQUESTED" v3 false"#);
     let mut app = harness.user(&name).ws("/v1/driver/ws?city=sf").await;
-    harness.publish_as(&offer, made(&name)).await;
+    harness.publish_as(&offer, offer_made(&name)).await;
     let fresh = offered(&name, 2);
-    harness.publish_as(&fresh, made(&name)).await;
+    harness.publish_as(&fresh, offer_made(&name)).await;
     assert_eq!(app.receive().await["trip"], id(&fresh.name));
 }
 
@@ -225,7 +204,7 @@ async fn a_new_session_gets_the_open_offer_or_trip() {
     // The event has the same version as the snapshot, so it gives no further message.
     let mut app = harness.user(&asked).ws("/v1/driver/ws?city=sf").await;
     assert_eq!(summary(&app.receive().await), "offer 1");
-    harness.publish_as(&offer, made(&asked)).await;
+    harness.publish_as(&offer, offer_made(&asked)).await;
     harness
         .publish_as(&then(&offer, State::Requested, ""), expired(&asked))
         .await;
@@ -235,11 +214,7 @@ async fn a_new_session_gets_the_open_offer_or_trip() {
 #[tokio::test]
 async fn no_session_opens_while_the_trip_service_is_unavailable() {
     let harness = Harness::open().await;
-    for _ in 0..3 {
-        harness
-            .peers
-            .fail_next("list_trips", tonic::Status::unavailable("away"));
-    }
+    harness.fail_calls("list_trips", 3, &Status::unavailable("away"));
     let me = harness.user(&driver());
     let request = reqwest::Client::new()
         .get(harness.url("/v1/driver/ws?city=sf"))
@@ -269,11 +244,8 @@ async fn an_invalid_message_gets_an_error_and_the_session_continues() {
     ] {
         app.send_text(nonsense).await;
         let error = app.receive().await;
-        assert_eq!(
-            (&error["type"], &error["reason"]),
-            (&json!("error"), &json!("MESSAGE_INVALID")),
-            "{nonsense}"
-        );
+        assert_eq!(error["type"], "error", "{nonsense}");
+        assert_eq!(error["reason"], "MESSAGE_INVALID", "{nonsense}");
     }
     let mut off_earth = ping(1);
     off_earth["lat"] = json!(91);
@@ -288,22 +260,11 @@ async fn an_invalid_message_gets_an_error_and_the_session_continues() {
     let unknown = json!({"type": "release", "request_id": Uuid::new_v4(), "trip": Uuid::new_v4()});
     app.send(unknown.clone()).await;
     let result = app.receive().await;
-    assert_eq!(
-        (&result["ok"], &result["reason"]),
-        (&json!(false), &json!("TRIP_NOT_FOUND"))
-    );
+    assert_eq!(result["ok"], false);
+    assert_eq!(result["reason"], "TRIP_NOT_FOUND");
     assert_eq!(result["request_id"], unknown["request_id"]);
     app.send(ping(5)).await;
-    eventually(async || {
-        harness
-            .peers
-            .pings
-            .lock()
-            .iter()
-            .any(|ping| ping.record_time_ms == 5)
-            .then_some(())
-    })
-    .await;
+    harness.until_ping(|ping| ping.record_time_ms == 5).await;
 }
 
 #[tokio::test]
@@ -357,15 +318,7 @@ async fn a_message_that_is_too_long_closes_the_session() {
     let harness = Harness::open().await;
     let mut app = harness.user(&driver()).ws("/v1/driver/ws?city=sf").await;
     app.send_text(&"x".repeat(100_000)).await;
-    let close = app
-        .receive_all()
-        .await
-        .1
-        .expect("the gateway sends a close frame");
-    assert_eq!(
-        (u16::from(close.code), close.reason.as_str()),
-        (1009, "MESSAGE_TOO_LONG")
-    );
+    app.closed_with(1009, "MESSAGE_TOO_LONG").await;
 }
 
 #[tokio::test]
@@ -383,13 +336,8 @@ async fn location_gets_pings_with_the_drivers_id() {
         }
     }
     let count = |name: &str| {
-        harness
-            .peers
-            .pings
-            .lock()
-            .iter()
-            .filter(|ping| ping.driver == name)
-            .count()
+        let pings = harness.peers.pings.lock();
+        pings.iter().filter(|ping| ping.driver == name).count()
     };
     eventually(async || (count(&one) == 50 && count(&two) == 50).then_some(())).await;
 }
@@ -478,35 +426,22 @@ async fn only_the_client_that_does_not_read_is_disconnected() {
     let mut ride = offered(&name, 2);
     // The messages are long enough to fill the kernel's buffers quickly.
     ride.product = "x".repeat(400_000);
-    harness.publish_as(&ride, made(&name)).await;
+    harness.publish_as(&ride, offer_made(&name)).await;
     assert_eq!(summary(&quick.receive().await), "offer 1");
     for _ in 0..60 {
         ride = then(&ride, State::EnRoute, &name);
         harness.publish_as(&ride, accepted(&name)).await;
         assert_eq!(quick.receive().await["trip"]["version"], ride.version);
     }
-    let (received, close) = slow.receive_all().await;
+    let received = slow.closed_with(1008, "SLOW_CLIENT").await;
     assert!(received.len() < 61, "{}", received.len());
-    let close = close.expect("the gateway sends a close frame");
-    assert_eq!(
-        (u16::from(close.code), close.reason.as_str()),
-        (1008, "SLOW_CLIENT")
-    );
 }
 
 #[tokio::test]
 async fn a_silent_session_is_closed_as_idle() {
     let harness = Harness::with(|config| config.session.idle_ms = 1).await;
     let mut silent = harness.user(&driver()).ws("/v1/driver/ws?city=sf").await;
-    let close = silent
-        .receive_all()
-        .await
-        .1
-        .expect("the gateway sends a close frame");
-    assert_eq!(
-        (u16::from(close.code), close.reason.as_str()),
-        (1008, "IDLE")
-    );
+    silent.closed_with(1008, "IDLE").await;
 }
 
 #[tokio::test]
@@ -528,19 +463,12 @@ async fn after_a_restart_a_new_session_gets_the_missed_offer() {
     let peers = harness.peers.clone();
     harness.stop.cancel();
     for app in [&mut app, &mut waiting] {
-        let (_, close) = app.receive_all().await;
-        let close = close.expect("the gateway sends a close frame");
-        assert_eq!(
-            (u16::from(close.code), close.reason.as_str()),
-            (1001, "SHUTTING_DOWN")
-        );
+        app.closed_with(1001, "SHUTTING_DOWN").await;
     }
     harness.close().await;
     let offer = offered(&name, 2);
     peers.put(&offer);
-    let tasks = Tasks::new();
-    let at = peers::serve(peers.clone(), &tasks).await;
-    let harness = Harness::before(peers, at, tasks, |_| {}).await;
+    let harness = Harness::with_peers(peers, |_| {}).await;
     let mut app = harness.user(&name).ws("/v1/driver/ws?city=sf").await;
     assert_eq!(summary(&app.receive().await), "offer 1");
 }

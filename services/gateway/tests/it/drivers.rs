@@ -145,7 +145,7 @@ pub fn suspended(name: &str) -> Driver {
     }
 }
 
-fn position(status: &str) -> Value {
+pub fn position(status: &str) -> Value {
     json!({"type": "ping", "lat": 37.77, "lon": -122.41, "recorded_at_ms": 1, "status": status})
 }
 
@@ -186,10 +186,8 @@ async fn a_suspended_driver_cannot_go_online_but_can_finish_a_trip() {
     let body = json!({"city": "sf", "pings": batch});
     let answer = harness.user(&name).post("/v1/driver/pings", body).await;
     let rejected = &answer.body["rejected"];
-    assert_eq!(
-        (&rejected[0]["index"], &rejected[0]["reason"]),
-        (&json!(0), &json!("DRIVER_SUSPENDED"))
-    );
+    assert_eq!(rejected[0]["index"], 0);
+    assert_eq!(rejected[0]["reason"], "DRIVER_SUSPENDED");
     assert_eq!(rejected.as_array().unwrap().len(), 1);
 }
 
@@ -279,14 +277,10 @@ async fn drivers_manage_their_own_profile() {
         "documents": [{"kind": "insurance", "number": "P-779", "expires_on": "2099-01-31"}],
     });
     assert_eq!(me.post("/v1/driver/profile", body).await.status, 200);
-    let call = harness.peers.calls("submit_driver").remove(0);
-    for part in [&name, "8XYZ999", "P-779", "2099-01-31"] {
-        assert!(call.body.contains(part), "{part}: {call:?}");
-    }
+    harness.assert_sent("submit_driver", &[&name, "8XYZ999", "P-779", "2099-01-31"]);
     let removed = me.delete("/v1/driver/vehicles?plate=B%20AB%20123").await;
     assert_eq!(removed.status, 200, "{removed:?}");
-    let call = harness.peers.calls("remove_vehicle").remove(0);
-    assert!(call.body.contains(r#"plate: "B AB 123""#), "{call:?}");
+    harness.assert_sent("remove_vehicle", &[r#"plate: "B AB 123""#]);
 
     // An operator does the same for a driver without the app.
     let operator = harness.user(&format!("operators/{}", Uuid::new_v4()));
@@ -333,10 +327,7 @@ async fn an_operator_imports_drivers_and_sees_which_were_refused() {
     assert_eq!(drivers[2], refused);
     let problem = drivers[1]["problem"].as_str().unwrap();
     assert!(problem.contains("wheelchair"), "{problem}");
-    let call = harness.peers.calls("import_drivers").remove(0);
-    for part in ["+14155550101", "9CAB001", "P-779"] {
-        assert!(call.body.contains(part), "{part}: {call:?}");
-    }
+    harness.assert_sent("import_drivers", &["+14155550101", "9CAB001", "P-779"]);
 }
 
 #[tokio::test]
@@ -373,8 +364,7 @@ async fn a_decision_of_an_operator_counts_at_once() {
     app.send(position("available")).await;
     harness.positions(2).await;
     for method in ["approve_driver", "suspend_driver"] {
-        let call = harness.peers.calls(method).remove(0);
-        assert!(call.body.contains(&operator), "{call:?}");
+        harness.assert_sent(method, &[&operator]);
     }
 }
 
@@ -401,10 +391,6 @@ async fn a_file_of_drivers_gets_a_response_of_limited_size() {
     assert!(file.to_string().len() < 60_000);
 
     let wide = read(format!("phone,first_name{}", ",x".repeat(999))).await;
-    assert!(
-        wide["detail"]
-            .as_str()
-            .unwrap()
-            .contains("the limit is 1000")
-    );
+    let detail = wide["detail"].as_str().unwrap();
+    assert!(detail.contains("the limit is 1000"));
 }

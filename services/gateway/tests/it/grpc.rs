@@ -6,12 +6,13 @@ use futures::StreamExt as _;
 use hexcab_chassis::status::{reason, with_retry};
 use hexcab_proto::{
     gateway::v1::{
-        DriverPing, OfferAnswer, OpenSessionRequest, OpenSessionResponse, TripAction,
-        driver_app_service_client::DriverAppServiceClient, open_session_request::Message as Up,
-        open_session_response::Message as Down, trip_action::Step,
+        CommandResult, DriverPing, OfferAnswer, OpenSessionRequest, OpenSessionResponse,
+        TripAction, driver_app_service_client::DriverAppServiceClient,
+        open_session_request::Message as Up, open_session_response::Message as Down,
+        trip_action::Step,
     },
     location::v1::DriverStatus,
-    trip::v1::{OfferMade, State, Trip, trip_event::Event},
+    trip::v1::{State, Trip},
 };
 use hexcab_testkit::{Broker, eventually};
 use tokio::{sync::mpsc, time::timeout};
@@ -19,7 +20,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request, Status, Streaming};
 use uuid::Uuid;
 
-use crate::harness::{Harness, PICKUP, TEST_TIMEOUT, driver, offered, rider, then};
+use crate::harness::{Harness, PICKUP, TEST_TIMEOUT, driver, offer_made, offered, rider, then};
 
 pub struct App {
     up: mpsc::Sender<OpenSessionRequest>,
@@ -34,12 +35,16 @@ impl App {
         let (up, messages) = mpsc::channel(16);
         let mut request = Request::new(ReceiverStream::new(messages));
         if let Some(token) = token {
-            request
-                .metadata_mut()
-                .insert("authorization", format!("Bearer {token}").parse().unwrap());
+            let bearer = format!("Bearer {token}").parse().unwrap();
+            request.metadata_mut().insert("authorization", bearer);
         }
         let down = client.open_session(request).await?.into_inner();
         Ok(Self { up, down })
+    }
+
+    pub async fn for_driver(harness: &Harness, driver: &str) -> Self {
+        let token = harness.token(driver);
+        Self::open(harness, Some(&token)).await.unwrap()
     }
 
     pub async fn send(&self, message: Up) {
@@ -56,6 +61,25 @@ impl App {
         received.unwrap().message.unwrap()
     }
 
+    pub async fn result(&mut self) -> CommandResult {
+        let Down::Result(result) = self.receive().await else {
+            panic!("no result")
+        };
+        result
+    }
+
+    async fn error_reason(&mut self) -> String {
+        let Down::Error(error) = self.receive().await else {
+            panic!("no error")
+        };
+        error.reason
+    }
+
+    async fn end(&mut self) -> Status {
+        let end = self.next().await.expect("the stream ends with a status");
+        end.unwrap_err()
+    }
+
     async fn next(&mut self) -> Option<Result<OpenSessionResponse, Status>> {
         timeout(TEST_TIMEOUT, self.down.next())
             .await
@@ -63,58 +87,50 @@ impl App {
     }
 }
 
-fn made(driver: &str) -> Event {
-    Event::OfferMade(OfferMade {
-        driver: driver.to_owned(),
+/// The driver's acceptance of the first offer of a trip.
+fn accept(ride: &Trip, request_id: &str) -> Up {
+    Up::Answer(OfferAnswer {
+        request_id: request_id.to_owned(),
+        trip: ride.name.clone(),
         epoch: 1,
-        ..OfferMade::default()
+        accept: true,
     })
+}
+
+#[track_caller]
+fn assert_status(status: &Status, code: Code, expected_reason: &str) {
+    assert_eq!(status.code(), code, "{status:?}");
+    assert_eq!(reason(status).as_deref(), Some(expected_reason));
 }
 
 #[tokio::test]
 async fn a_driver_gets_an_offer_and_accepts_it() {
     let harness = Harness::open().await;
     let name = driver();
-    let mut app = App::open(&harness, Some(&harness.token(&name)))
-        .await
-        .unwrap();
+    let mut app = App::for_driver(&harness, &name).await;
     let ride = Trip {
         needs: vec!["fleet:acme".to_owned(), "wheelchair".to_owned()],
         note: "the red door".to_owned(),
         ..offered(&name, 2)
     };
     harness.peers.put(&ride);
-    harness.publish_as(&ride, made(&name)).await;
+    harness.publish_as(&ride, offer_made(&name)).await;
     let Down::Offer(offer) = app.receive().await else {
         panic!("no offer")
     };
-    assert_eq!(
-        (&offer.trip, offer.epoch, offer.pickup),
-        (&ride.name, 1, Some(PICKUP))
-    );
+    assert_eq!(offer.trip, ride.name);
+    assert_eq!(offer.epoch, 1);
+    assert_eq!(offer.pickup, Some(PICKUP));
     assert_eq!(offer.needs, ["wheelchair"]);
     assert_eq!(offer.note, "the red door");
     let request_id = Uuid::new_v4().to_string();
-    app.send(Up::Answer(OfferAnswer {
-        request_id: request_id.clone(),
-        trip: ride.name.clone(),
-        epoch: 1,
-        accept: true,
-    }))
-    .await;
-    let Down::Result(result) = app.receive().await else {
-        panic!("no result")
-    };
-    assert_eq!(
-        (
-            result.request_id,
-            result.reason.as_str(),
-            result.state.as_str()
-        ),
-        (request_id, "", "EN_ROUTE")
-    );
+    app.send(accept(&ride, &request_id)).await;
+    let result = app.result().await;
+    assert_eq!(result.request_id, request_id);
+    assert_eq!(result.reason, "");
+    assert_eq!(result.state, "EN_ROUTE");
     let taken = then(&ride, State::EnRoute, &name);
-    harness.publish_as(&taken, made(&name)).await;
+    harness.publish_as(&taken, offer_made(&name)).await;
     let Down::Trip(trip) = app.receive().await else {
         panic!("no trip")
     };
@@ -127,17 +143,12 @@ async fn a_driver_gets_an_offer_and_accepts_it() {
 async fn pings_and_errors_are_the_same_as_over_a_websocket() {
     let harness = Harness::open().await;
     let name = driver();
-    let mut app = App::open(&harness, Some(&harness.token(&name)))
-        .await
-        .unwrap();
+    let mut app = App::for_driver(&harness, &name).await;
     app.up
         .send(OpenSessionRequest { message: None })
         .await
         .unwrap();
-    let Down::Error(error) = app.receive().await else {
-        panic!("no error")
-    };
-    assert_eq!(error.reason, "MESSAGE_INVALID");
+    assert_eq!(app.error_reason().await, "MESSAGE_INVALID");
     let ping = DriverPing {
         position: Some(PICKUP),
         record_time_ms: 5,
@@ -146,25 +157,17 @@ async fn pings_and_errors_are_the_same_as_over_a_websocket() {
     // A heartbeat has no response, so the next one is that of the ping.
     app.send(Up::Heartbeat(Default::default())).await;
     app.send(Up::Ping(ping.clone())).await;
-    let Down::Error(error) = app.receive().await else {
-        panic!("no error")
-    };
-    assert_eq!(error.reason, "FIELD_INVALID", "the status is missing");
+    assert_eq!(
+        app.error_reason().await,
+        "FIELD_INVALID",
+        "the status is missing"
+    );
     app.send(Up::Ping(DriverPing {
         status: DriverStatus::Available.into(),
         ..ping
     }))
     .await;
-    eventually(async || {
-        harness
-            .peers
-            .pings
-            .lock()
-            .iter()
-            .any(|ping| ping.driver == name)
-            .then_some(())
-    })
-    .await;
+    harness.until_ping(|ping| ping.driver == name).await;
     let trip = format!("trips/{}", Uuid::new_v4());
     let request_id = Uuid::new_v4().to_string();
     let step = Some(Step::Start("1234".to_owned()));
@@ -175,9 +178,7 @@ async fn pings_and_errors_are_the_same_as_over_a_websocket() {
         ..TripAction::default()
     }))
     .await;
-    let Down::Result(result) = app.receive().await else {
-        panic!("no result")
-    };
+    let result = app.result().await;
     assert_eq!(result.reason, "TRIP_NOT_FOUND");
 }
 
@@ -187,19 +188,9 @@ async fn results_are_sent_after_the_app_closed_its_side() {
     let name = driver();
     let ride = offered(&name, 2);
     harness.peers.put(&ride);
-    let mut app = App::open(&harness, Some(&harness.token(&name)))
-        .await
-        .unwrap();
-    let Down::Offer(_) = app.receive().await else {
-        panic!("no offer")
-    };
-    let answer = OfferAnswer {
-        request_id: Uuid::new_v4().to_string(),
-        trip: ride.name,
-        epoch: 1,
-        accept: true,
-    };
-    app.send(Up::Answer(answer)).await;
+    let mut app = App::for_driver(&harness, &name).await;
+    assert!(matches!(app.receive().await, Down::Offer(_)), "no offer");
+    app.send(accept(&ride, &Uuid::new_v4().to_string())).await;
     // The app closes its side of the stream.
     app.up = mpsc::channel(1).0;
     let last = app.receive().await;
@@ -213,29 +204,19 @@ async fn a_command_is_completed_although_its_session_is_closed() {
     let name = driver();
     let ride = offered(&name, 2);
     harness.peers.put(&ride);
-    let token = harness.token(&name);
-    let mut app = App::open(&harness, Some(&token)).await.unwrap();
-    let Down::Offer(_) = app.receive().await else {
-        panic!("no offer")
-    };
+    let mut app = App::for_driver(&harness, &name).await;
+    assert!(matches!(app.receive().await, Down::Offer(_)), "no offer");
     // The gateway repeats the call a second later. In the meantime, the phone connects again.
     let away = with_retry(&Status::unavailable("away"), Duration::from_secs(1));
     harness.peers.fail_next("accept_offer", away);
-    app.send(Up::Answer(OfferAnswer {
-        request_id: Uuid::new_v4().to_string(),
-        trip: ride.name.clone(),
-        epoch: 1,
-        accept: true,
-    }))
-    .await;
+    app.send(accept(&ride, &Uuid::new_v4().to_string())).await;
     eventually(async || {
         let calls = harness.peers.calls("accept_offer");
         (!calls.is_empty()).then_some(())
     })
     .await;
-    let _again = App::open(&harness, Some(&token)).await.unwrap();
-    let end = app.next().await.expect("the stream ends with a status");
-    assert_eq!(reason(&end.unwrap_err()).as_deref(), Some("REPLACED"));
+    let _again = App::for_driver(&harness, &name).await;
+    assert_eq!(reason(&app.end().await).as_deref(), Some("REPLACED"));
     eventually(async || {
         let state = harness.peers.trips.lock()[&ride.name].state();
         (state == State::EnRoute).then_some(())
@@ -257,10 +238,7 @@ async fn a_session_requires_a_drivers_token() {
             .await
             .err()
             .expect("the session is refused");
-        assert_eq!(
-            (refused.code(), reason(&refused).as_deref()),
-            (code, Some(why))
-        );
+        assert_status(&refused, code, why);
     }
 }
 
@@ -275,39 +253,22 @@ async fn a_session_closes_when_its_token_expires() {
             .ok()
     };
     let mut app = eventually(open).await;
-    let end = app
-        .next()
-        .await
-        .expect("the stream ends with a status")
-        .unwrap_err();
-    assert_eq!(
-        (end.code(), reason(&end).as_deref()),
-        (Code::Unauthenticated, Some("TOKEN_EXPIRED"))
-    );
-    App::open(&harness, Some(&harness.token(&name)))
-        .await
-        .unwrap();
+    let end = app.end().await;
+    assert_status(&end, Code::Unauthenticated, "TOKEN_EXPIRED");
+    App::for_driver(&harness, &name).await;
 }
 
 #[tokio::test]
 async fn a_message_that_is_too_long_closes_the_session() {
     let harness = Harness::open().await;
-    let token = harness.token(&driver());
-    let mut app = App::open(&harness, Some(&token)).await.unwrap();
+    let mut app = App::for_driver(&harness, &driver()).await;
     app.send(Up::Ping(DriverPing {
         product: "x".repeat(100_000),
         ..DriverPing::default()
     }))
     .await;
-    let end = app
-        .next()
-        .await
-        .expect("the stream ends with a status")
-        .unwrap_err();
-    assert_eq!(
-        (end.code(), reason(&end).as_deref()),
-        (Code::InvalidArgument, Some("MESSAGE_TOO_LONG"))
-    );
+    let end = app.end().await;
+    assert_status(&end, Code::InvalidArgument, "MESSAGE_TOO_LONG");
 }
 
 #[tokio::test]
@@ -322,24 +283,20 @@ async fn a_slow_client_and_a_shutdown_have_different_reasons() {
     .await;
     let slow_name = driver();
     let other_name = driver();
-    let mut slow = App::open(&harness, Some(&harness.token(&slow_name)))
-        .await
-        .unwrap();
-    let mut other = App::open(&harness, Some(&harness.token(&other_name)))
-        .await
-        .unwrap();
+    let mut slow = App::for_driver(&harness, &slow_name).await;
+    let mut other = App::for_driver(&harness, &other_name).await;
     // The unread messages exceed the flow control window of the stream.
     let mut ride = offered(&slow_name, 2);
     ride.traceparent = "x".repeat(400_000);
     for _ in 0..4 {
         for _ in 0..5 {
             ride.version += 1;
-            harness.publish_as(&ride, made(&slow_name)).await;
+            harness.publish_as(&ride, offer_made(&slow_name)).await;
         }
         // Events are handled in order, so this offer shows that the gateway has handled the others.
         // Otherwise the broker could delete some, or the slow app could read them as they come.
         let offer = offered(&other_name, 2);
-        harness.publish_as(&offer, made(&other_name)).await;
+        harness.publish_as(&offer, offer_made(&other_name)).await;
         assert!(matches!(other.receive().await, Down::Offer(_)));
     }
     let end = loop {
@@ -349,18 +306,8 @@ async fn a_slow_client_and_a_shutdown_have_different_reasons() {
             None => panic!("the stream ended without a status"),
         }
     };
-    assert_eq!(
-        (end.code(), reason(&end).as_deref()),
-        (Code::ResourceExhausted, Some("SLOW_CLIENT"))
-    );
+    assert_status(&end, Code::ResourceExhausted, "SLOW_CLIENT");
     harness.stop.cancel();
-    let end = other
-        .next()
-        .await
-        .expect("the stream ends with a status")
-        .unwrap_err();
-    assert_eq!(
-        (end.code(), reason(&end).as_deref()),
-        (Code::Unavailable, Some("SHUTTING_DOWN"))
-    );
+    let end = other.end().await;
+    assert_status(&end, Code::Unavailable, "SHUTTING_DOWN");
 }

@@ -13,19 +13,23 @@ use hexcab_chassis::{
     token::{Signer, USER_TOKEN_TYPE, generate_keys, user_claims},
 };
 use hexcab_gateway::{Config, app};
-use hexcab_proto::trip::v1::{Trip, TripEvent, trip_event::Event};
+use hexcab_proto::{
+    location::v1::Ping,
+    trip::v1::{Trip, TripEvent, trip_event::Event},
+};
 use hexcab_testkit::{ReservedPort, eventually};
 use hexcab_types::Timestamp;
 use prost::Message as _;
 use serde_json::Value;
 use tokio_util::sync::CancellationToken;
+use tonic::Status;
 
 pub use self::{
     client::{HttpResponse, User, Ws, read},
     spans::spans_with,
     trips::{
-        PICKUP, RIDE, RIDE_TRACE, driver, event, id, offered, operator, ping, rider, then, trip,
-        usd,
+        PICKUP, RIDE, RIDE_TRACE, driver, event, id, offer_made, offered, operator, ping, rider,
+        then, trip, usd,
     },
 };
 use crate::peers::{self, Peers};
@@ -59,14 +63,24 @@ impl Harness {
         Self::with(|_| {}).await
     }
 
+    /// Starts a gateway whose payment service is a fake, too.
+    pub async fn with_payment() -> Self {
+        // The fakes of all services have one address.
+        Self::with(|config| config.peers.payment = config.peers.trip.clone()).await
+    }
+
     pub async fn with(change: impl FnOnce(&mut Config)) -> Self {
+        Self::with_peers(Arc::default(), change).await
+    }
+
+    /// Starts a gateway with fakes that already have data.
+    pub async fn with_peers(peers: Arc<Peers>, change: impl FnOnce(&mut Config)) -> Self {
         let tasks = Tasks::new();
-        let peers = Arc::new(Peers::default());
         let at = peers::serve(peers.clone(), &tasks).await;
         Self::before(peers, at, tasks, change).await
     }
 
-    /// Starts a gateway with existing fakes.
+    /// Starts a gateway with fakes that are already served at `at`.
     pub async fn before(
         peers: Arc<Peers>,
         at: SocketAddr,
@@ -185,7 +199,12 @@ impl Harness {
         }
     }
 
-    /// Sends a request without a token.
+    /// Sends a GET request without a token.
+    pub async fn get(&self, path: &str) -> HttpResponse {
+        read(self.client.get(self.url(path))).await
+    }
+
+    /// Sends a POST request without a token.
     pub async fn post(
         &self,
         path: &str,
@@ -194,6 +213,27 @@ impl Harness {
     ) -> HttpResponse {
         let request = self.client.post(self.url(path)).json(&body);
         read(client::with_headers(request, headers)).await
+    }
+
+    /// Fails the next `count` calls of a fake's method.
+    pub fn fail_calls(&self, method: &'static str, count: usize, status: &Status) {
+        for _ in 0..count {
+            self.peers.fail_next(method, status.clone());
+        }
+    }
+
+    /// Asserts that the first request to a fake's method has these parts in its debug format.
+    #[track_caller]
+    pub fn assert_sent(&self, method: &str, parts: &[&str]) {
+        let call = self.peers.calls(method).remove(0);
+        for part in parts {
+            assert!(call.body.contains(part), "{part}: {call:?}");
+        }
+    }
+
+    /// Waits until the location service has a ping that matches.
+    pub async fn until_ping(&self, matches: impl Fn(&Ping) -> bool) {
+        eventually(async || self.peers.pings.lock().iter().any(&matches).then_some(())).await;
     }
 
     pub async fn publish(&self, event: &TripEvent) {

@@ -5,10 +5,10 @@ use hexcab_proto::{
     trip::v1::{self as trip, State, link_service_server::LinkService},
 };
 use serde_json::{Value, json};
-use tonic::{Code, Request, Response};
+use tonic::{Code, Request, Response, Status};
 
 use crate::{
-    harness::{Harness, driver, evening, id, offered, read, rider, trip},
+    harness::{Harness, driver, evening, id, offered, rider, trip},
     peers::{FakeServer, GrpcResult, record_only, refuse},
 };
 
@@ -26,6 +26,11 @@ fn link(trip: &trip::Trip, driver: &str) -> trip::Link {
     }
 }
 
+fn linked_trip(fake: &FakeServer, name: &str, missing: &str) -> Result<trip::Trip, Status> {
+    let found = fake.0.trips.lock().get(name).cloned();
+    found.ok_or_else(|| refuse(Code::NotFound, missing))
+}
+
 #[tonic::async_trait]
 impl LinkService for FakeServer {
     record_only! {
@@ -38,13 +43,7 @@ impl LinkService for FakeServer {
         request: Request<trip::CreateFollowLinkRequest>,
     ) -> GrpcResult<trip::CreateFollowLinkResponse> {
         let request = self.0.record("create_follow_link", request)?;
-        let found = self
-            .0
-            .trips
-            .lock()
-            .get(&request.trip)
-            .cloned()
-            .ok_or_else(|| refuse(Code::NotFound, "TRIP_NOT_FOUND"))?;
+        let found = linked_trip(self, &request.trip, "TRIP_NOT_FOUND")?;
         Ok(Response::new(trip::CreateFollowLinkResponse {
             link: Some(link(&found, "")),
             trip: Some(found),
@@ -57,13 +56,7 @@ impl LinkService for FakeServer {
     ) -> GrpcResult<trip::FindLinkResponse> {
         let key = self.0.record("find_link", request)?.key;
         let name = format!("trips/{}", key.trim_start_matches(OFFER));
-        let found = self
-            .0
-            .trips
-            .lock()
-            .get(&name)
-            .cloned()
-            .ok_or_else(|| refuse(Code::NotFound, "LINK_NOT_FOUND"))?;
+        let found = linked_trip(self, &name, "LINK_NOT_FOUND")?;
         let driver = match (key.starts_with(OFFER), &found.offer) {
             (false, _) => "",
             (true, Some(offer)) => &offer.driver,
@@ -104,16 +97,9 @@ async fn everybody_who_has_the_link_of_a_rider_follows_the_trip_and_learns_nothi
     let other = harness.user(&rider()).post(&path, Value::Null).await;
     other.refused(404, "TRIP_NOT_FOUND");
 
-    let data = read(
-        harness
-            .client
-            .get(harness.url(&page.replace("/f/", "/v1/links/"))),
-    )
-    .await;
-    assert_eq!(
-        (data.status, &data.body["state"]),
-        (200, &json!("EN_ROUTE"))
-    );
+    let data = harness.get(&page.replace("/f/", "/v1/links/")).await;
+    assert_eq!(data.status, 200);
+    assert_eq!(data.body["state"], "EN_ROUTE");
     let text = data.body.to_string();
     for secret in ["4711", "the red door", id(&trip.rider), id(&trip.driver)] {
         assert!(!text.contains(secret), "{secret}: {text}");
@@ -126,19 +112,12 @@ async fn everybody_who_has_the_link_of_a_rider_follows_the_trip_and_learns_nothi
         policy.starts_with("default-src 'none'; script-src 'sha256-"),
         "{policy}"
     );
-    assert!(
-        response
-            .text()
-            .await
-            .unwrap()
-            .contains("\"state\":\"EN_ROUTE\"")
-    );
+    let html = response.text().await.unwrap();
+    assert!(html.contains("\"state\":\"EN_ROUTE\""));
 
     // The link of an offer is another kind, and the page of one that has ended says so.
     let wrong = format!("/v1/links/{OFFER}{}", id(&trip.name));
-    read(harness.client.get(harness.url(&wrong)))
-        .await
-        .refused(404, "LINK_NOT_FOUND");
+    harness.get(&wrong).await.refused(404, "LINK_NOT_FOUND");
     let ended = harness
         .client
         .get(harness.url("/f/ended"))
@@ -161,7 +140,7 @@ async fn a_driver_without_the_app_accepts_and_drives_by_link() {
         .to_vec();
     harness.peers.put(&trip);
     let path = format!("/v1/offer-links/{OFFER}{}", id(&trip.name));
-    let offer = read(harness.client.get(harness.url(&path))).await;
+    let offer = harness.get(&path).await;
     assert_eq!(offer.body["state"], "OFFERED");
     assert_eq!(offer.body["answer_within_s"], 90, "{offer:?}");
     let needs = &offer.body["needs"];
@@ -169,10 +148,7 @@ async fn a_driver_without_the_app_accepts_and_drives_by_link() {
     assert_eq!(needs[1]["names"]["de"], "Rollstuhlgerecht");
     assert_eq!(needs[2], Value::Null);
 
-    let step = async |body: Value| {
-        let request = harness.client.post(harness.url(&path)).json(&body);
-        read(request).await
-    };
+    let step = async |body: Value| harness.post(&path, &[], body).await;
     let accepted = step(json!({"step": "ACCEPT"})).await;
     assert_eq!(accepted.body["state"], "EN_ROUTE", "{accepted:?}");
     // No app reports the position, and the page has none.
@@ -186,6 +162,5 @@ async fn a_driver_without_the_app_accepts_and_drives_by_link() {
     assert_eq!(started.body["state"], "IN_PROGRESS");
     let completed = step(json!({"step": "COMPLETE"})).await;
     assert_eq!(completed.body["state"], "COMPLETED");
-    let calls = harness.peers.calls("accept_offer");
-    assert!(calls[0].body.contains(&driver), "{calls:?}");
+    harness.assert_sent("accept_offer", &[&driver]);
 }

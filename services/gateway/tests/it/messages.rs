@@ -224,17 +224,15 @@ async fn a_session_that_listens_gets_the_messages_of_its_user() {
     let mut app = harness.user(&rider).ws("/v1/rider/ws").await;
     app.send(json!({"type": "listen", "since": 1})).await;
     let first = app.receive().await;
-    assert_eq!(
-        (&first["type"], &first["seq"], &first["reason"]),
-        (&json!("notification"), &json!(2), &json!("NO_SHOW"))
-    );
+    assert_eq!(first["type"], "notification");
+    assert_eq!(first["seq"], 2);
+    assert_eq!(first["reason"], "NO_SHOW");
     app.send(json!({"type": "acknowledge", "seq": 2})).await;
     let call = eventually(async || harness.peers.calls("acknowledge_messages").pop()).await;
     assert!(call.body.contains(&rider), "{call:?}");
 
     let name = driver();
-    let token = harness.token(&name);
-    let mut app = App::open(&harness, Some(&token)).await.unwrap();
+    let mut app = App::for_driver(&harness, &name).await;
     app.send(Up::Listen(Listen { since: 0 })).await;
     for seq in 1..=2 {
         assert_eq!(app.receive().await, Down::Notification(message(seq)));
@@ -267,10 +265,8 @@ async fn devices_and_webhooks_are_added_over_rest() {
     let added = me
         .post("/v1/devices", json!({"web_push": subscription}))
         .await;
-    assert_eq!(
-        (added.status, &added.body["provider"]),
-        (201, &json!("WEB_PUSH"))
-    );
+    assert_eq!(added.status, 201);
+    assert_eq!(added.body["provider"], "WEB_PUSH");
     let both = json!({"web_push": subscription, "fcm_token": "token"});
     me.post("/v1/devices", both)
         .await
@@ -280,10 +276,8 @@ async fn devices_and_webhooks_are_added_over_rest() {
     let webhook =
         json!({"title": "accounting", "url": "https://ops.example", "events": ["trip.completed"]});
     let created = operator.post("/v1/operator/webhooks", webhook).await;
-    assert_eq!(
-        (created.status, &created.body["secret"]),
-        (201, &json!("whsec_AAAA"))
-    );
+    assert_eq!(created.status, 201);
+    assert_eq!(created.body["secret"], "whsec_AAAA");
     let id = created.body["id"].as_str().unwrap();
     let path = format!("/v1/operator/webhooks/{id}/deliveries?state=failed");
     let listed = operator.get(&path).await;
@@ -308,6 +302,7 @@ async fn a_gateway_without_the_notification_service_says_so() {
 async fn preferences_are_replaced_as_a_whole() {
     let harness = Harness::open().await;
     let rider = rider();
+    let me = harness.user(&rider);
     let night = json!({"from": "22:00", "to": "07:00", "time_zone": "Europe/Berlin"});
     let all = json!({
         "language": "de", "push": true, "sms": false, "quiet_hours": night, "email": "ana@example.com",
@@ -320,16 +315,13 @@ async fn preferences_are_replaced_as_a_whole() {
             json!({"push": false, "sms": true, "email": null}),
         ),
     ] {
-        let saved = harness.user(&rider).put("/v1/preferences", body).await;
+        let saved = me.put("/v1/preferences", body).await;
         assert_eq!(saved.status, 200, "{:?}", saved.body);
         for (field, value) in expected.as_object().unwrap() {
             assert_eq!(&saved.body[field], value, "{field}");
         }
     }
-    let without_push = harness
-        .user(&rider)
-        .put("/v1/preferences", json!({"sms": true}))
-        .await;
+    let without_push = me.put("/v1/preferences", json!({"sms": true})).await;
     assert_eq!(without_push.status, 400);
     let calls = harness.peers.calls("update_preferences");
     assert!(
@@ -351,25 +343,16 @@ async fn only_reports_about_undelivered_text_messages_are_passed_on() {
         let is_landline = call.map(|call| call.body.contains("landline: true"));
         (answer.unwrap().status().as_u16(), is_landline)
     };
-    for (body, expected) in [
-        ("MessageSid=SM1&MessageStatus=sent", (204, None)),
-        ("MessageSid=SM1&MessageStatus=delivered", (204, None)),
-        (
-            "ErrorCode=30006&MessageStatus=undelivered",
-            (204, Some(true)),
-        ),
-        (
-            "ErrorCode=30003&MessageStatus=undelivered",
-            (204, Some(false)),
-        ),
-        (
-            r#"{"status": "rejected", "channel": "sms"}"#,
-            (204, Some(false)),
-        ),
-        ("MessageSid=SM1", (400, None)),
+    for (body, is_landline) in [
+        ("MessageSid=SM1&MessageStatus=sent", None),
+        ("MessageSid=SM1&MessageStatus=delivered", None),
+        ("ErrorCode=30006&MessageStatus=undelivered", Some(true)),
+        ("ErrorCode=30003&MessageStatus=undelivered", Some(false)),
+        (r#"{"status": "rejected", "channel": "sms"}"#, Some(false)),
     ] {
-        assert_eq!(report(body).await, expected, "{body}");
+        assert_eq!(report(body).await, (204, is_landline), "{body}");
     }
+    assert_eq!(report("MessageSid=SM1").await, (400, None));
 }
 
 #[tokio::test]
@@ -383,11 +366,7 @@ async fn a_paused_driver_is_taken_offline_and_notified_without_a_session() {
         status: DriverStatus::Available.into(),
         ..GetDriverPositionResponse::default()
     };
-    harness
-        .peers
-        .positions
-        .lock()
-        .insert(driver.clone(), position);
+    harness.peers.put_position(&driver, position);
     let accepted = Trip {
         update_time: Some(to_timestamp(evening())),
         stall_time: Some(to_timestamp(evening() + Duration::from_secs(900))),

@@ -223,8 +223,10 @@ impl AuditService for FakeServer {
     }
 }
 
-/// The recorded actions: actor, method, object, status and reason.
-pub fn recorded(harness: &Harness) -> Vec<(String, String, String, i32, String)> {
+/// A recorded action: actor, method, object, status and reason.
+pub type Recorded = (String, String, String, i32, String);
+
+pub fn recorded(harness: &Harness) -> Vec<Recorded> {
     let actions = harness.peers.actions.lock();
     let parts = actions.iter().cloned().map(|one| {
         (
@@ -240,17 +242,11 @@ pub fn recorded(harness: &Harness) -> Vec<(String, String, String, i32, String)>
 
 /// Waits until this is the last recorded action. On a busy machine, the gateway records an action
 /// later, or twice with the same id.
-pub async fn until_recorded(harness: &Harness, expected: (String, String, String, i32, String)) {
+pub async fn until_recorded(harness: &Harness, expected: Recorded) {
     eventually(async || (recorded(harness).pop()? == expected).then_some(())).await;
 }
 
-pub fn action(
-    actor: &str,
-    method: &str,
-    object: &str,
-    status: i32,
-    reason: &str,
-) -> (String, String, String, i32, String) {
+pub fn action(actor: &str, method: &str, object: &str, status: i32, reason: &str) -> Recorded {
     let [actor, method, object, reason] = [actor, method, object, reason].map(str::to_owned);
     (actor, method, object, status, reason)
 }
@@ -282,17 +278,12 @@ async fn an_operator_sets_up_an_account_and_signs_in_without_a_token() {
         ] {
             assert_eq!(signed_in.body[field], value, "{field}");
         }
-        let call = harness.peers.calls(method).remove(0);
-        for part in ["ana@example.com", PASSWORD, "123456", "Firefox"] {
-            assert!(call.body.contains(part), "{part}: {call:?}");
-        }
+        harness.assert_sent(method, &["ana@example.com", PASSWORD, "123456", "Firefox"]);
         let last = action(OPERATOR, &format!("POST {path}"), "", 201, "");
         until_recorded(&harness, last).await;
     }
-    let call = harness.peers.calls("get_operator_link").remove(0);
-    assert!(call.body.contains(r#""s3cret""#), "{call:?}");
-    let call = harness.peers.calls("sign_in_operator").remove(0);
-    assert!(call.body.contains(r#"address: "127.0.0.1""#), "{call:?}");
+    harness.assert_sent("get_operator_link", &[r#""s3cret""#]);
+    harness.assert_sent("sign_in_operator", &[r#"address: "127.0.0.1""#]);
 }
 
 #[tokio::test]
@@ -339,8 +330,7 @@ async fn operators_manage_each_other_and_api_keys() {
         .await;
     assert_eq!(invited.status, 201, "{invited:?}");
     assert_eq!(invited.body["link"], "/v1/operator/link#s3cret");
-    let call = harness.peers.calls("invite_operator").remove(0);
-    assert!(call.body.contains(OPERATOR), "{call:?}");
+    harness.assert_sent("invite_operator", &[OPERATOR]);
     let method = "POST /v1/operator/operators";
     let last = action(OPERATOR, method, "bo@example.com", 201, "");
     until_recorded(&harness, last).await;
@@ -403,8 +393,7 @@ async fn an_api_key_may_do_what_its_scopes_allow() {
 
     let writer = program(&harness, "hexcab_key_trips:write,from:the_future");
     assert_eq!(writer.post(&path, note).await.status, 200);
-    let call = harness.peers.calls("force_end_trip").remove(0);
-    assert!(call.body.contains(&format!("operators/{}", id(KEY))));
+    harness.assert_sent("force_end_trip", &[&format!("operators/{}", id(KEY))]);
     let method = "POST /v1/operator/trips/{id}/end";
     let result = |status, reason| action(KEY, method, &ride.name, status, reason);
     let of_trip = recorded(&harness).into_iter().filter(|one| one.1 == method);
@@ -501,8 +490,7 @@ async fn what_operators_change_is_recorded_with_its_result() {
     assert_eq!(listed["operator"], id(OPERATOR), "{listed}");
     assert_eq!(listed["action"], method);
     assert_eq!(listed["status"], 404);
-    let call = harness.peers.calls("list_actions").remove(0);
-    assert!(call.body.contains(OPERATOR) && call.body.contains(&object));
+    harness.assert_sent("list_actions", &[OPERATOR, &object]);
 }
 
 #[tokio::test]
@@ -511,10 +499,8 @@ async fn an_operator_can_act_while_the_audit_log_is_away() {
     let ride = trip(State::Requested, 1);
     harness.peers.put(&ride);
     // The gateway tries three times before it goes on.
-    for _ in 0..3 {
-        let away = refuse(Code::Unavailable, "DEPENDENCY_UNAVAILABLE");
-        harness.peers.fail_next("record_action", away);
-    }
+    let away = refuse(Code::Unavailable, "DEPENDENCY_UNAVAILABLE");
+    harness.fail_calls("record_action", 3, &away);
     let path = format!("/v1/operator/trips/{}/end", id(&ride.name));
     let operator = harness.user(OPERATOR);
     let ended = operator.post(&path, json!({"note": "test"})).await;
@@ -541,10 +527,8 @@ async fn no_money_moves_while_the_audit_log_is_away() {
     ] {
         let harness = Harness::open().await;
         harness.peers.put(&ride);
-        for _ in 0..3 {
-            let away = refuse(Code::Unavailable, "DEPENDENCY_UNAVAILABLE");
-            harness.peers.fail_next("record_action", away);
-        }
+        let away = refuse(Code::Unavailable, "DEPENDENCY_UNAVAILABLE");
+        harness.fail_calls("record_action", 3, &away);
         let operator = harness.user(OPERATOR);
         let refused = operator
             .post(&format!("/v1/operator/{path}"), json!({"note": "test"}))

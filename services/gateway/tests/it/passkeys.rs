@@ -170,10 +170,10 @@ async fn an_operator_signs_in_with_a_passkey_and_manages_their_own() {
     assert_eq!(signed_in.status, 201, "{signed_in:?}");
     assert_eq!(signed_in.body["id"], id(OPERATOR));
     assert_eq!(signed_in.body["access_token"], "the access token");
-    let call = harness.peers.calls("sign_in_with_passkey").remove(0);
-    for part in [r#"{\"id\":\"c-1\"}"#, "Firefox", r#"address: "127.0.0.1""#] {
-        assert!(call.body.contains(part), "{part}: {call:?}");
-    }
+    harness.assert_sent(
+        "sign_in_with_passkey",
+        &[r#"{\"id\":\"c-1\"}"#, "Firefox", r#"address: "127.0.0.1""#],
+    );
     let last = action(OPERATOR, &format!("POST {path}"), "", 201, "");
     until_recorded(&harness, last).await;
     for (code, reason, status) in [
@@ -192,20 +192,14 @@ async fn an_operator_signs_in_with_a_passkey_and_manages_their_own() {
     assert_eq!(prepared.body["options"]["challenge"], "to create");
     let new = json!({"title": "laptop", "credential": {"id": "c-1"}});
     let added = ana.post(path, new).await;
-    assert_eq!(
-        (added.status, &added.body["title"]),
-        (201, &json!("laptop"))
-    );
+    assert_eq!(added.status, 201);
+    assert_eq!(added.body["title"], "laptop");
     let last = action(OPERATOR, &format!("POST {path}"), PASSKEY, 201, "");
     until_recorded(&harness, last).await;
     let listed = ana.get(path).await;
     assert_eq!(listed.body["passkeys"][0]["id"], id(PASSKEY));
     let own = format!("{path}/{}", id(PASSKEY));
-    let request = harness
-        .client
-        .put(harness.url(&own))
-        .bearer_auth(&ana.token);
-    let renamed = read(request.json(&json!({"title": "phone"}))).await;
+    let renamed = ana.put(&own, json!({"title": "phone"})).await;
     assert_eq!(renamed.body["title"], "phone");
     assert_eq!(ana.delete(&own).await.status, 204);
 
@@ -219,8 +213,7 @@ async fn an_operator_signs_in_with_a_passkey_and_manages_their_own() {
         "remove_passkey",
         "create_recovery_codes",
     ] {
-        let call = harness.peers.calls(method).remove(0);
-        assert!(call.body.contains(OPERATOR), "{call:?}");
+        harness.assert_sent(method, &[OPERATOR]);
     }
 }
 
@@ -232,18 +225,10 @@ async fn open(harness: &Harness, path: &str, cookie: &str, accept: &str) -> Http
 #[tokio::test]
 async fn a_browser_comes_back_from_the_provider_with_a_session() {
     let harness = Harness::open().await;
-    let options = harness
-        .client
-        .get(harness.url("/v1/operator/sign-in/options"));
-    let options = read(options).await;
+    let options = harness.get("/v1/operator/sign-in/options").await;
     assert_eq!(options.body["single_sign_on"], "Sign in with Example");
-    let started = open(
-        &harness,
-        "/v1/operator/sign-in/single-sign-on?device=Firefox",
-        "",
-        "",
-    )
-    .await;
+    let start = "/v1/operator/sign-in/single-sign-on?device=Firefox";
+    let started = open(&harness, start, "", "").await;
     assert_eq!(started.status, 303, "{started:?}");
     assert_eq!(started.header("location"), Some(PROVIDER));
     let cookie = started.header("set-cookie").unwrap();

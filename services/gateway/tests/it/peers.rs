@@ -189,6 +189,10 @@ impl Peers {
         self.trips.lock().insert(trip.name.clone(), trip.clone());
     }
 
+    pub fn put_position(&self, driver: &str, position: GetDriverPositionResponse) {
+        self.positions.lock().insert(driver.to_owned(), position);
+    }
+
     pub fn record<T: std::fmt::Debug>(
         &self,
         method: &'static str,

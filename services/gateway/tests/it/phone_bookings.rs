@@ -125,10 +125,8 @@ async fn a_caller_is_found_with_their_trips_and_addresses() {
     assert!(usual["name"].is_string(), "{usual}");
     assert_eq!(usual["name"], nearest["place"]["name"]);
     let unknown = find("+14155550101").await;
-    assert_eq!(
-        (&unknown["rider"], &unknown["open_trips"]),
-        (&Value::Null, &json!([]))
-    );
+    assert_eq!(unknown["rider"], Value::Null);
+    assert_eq!(unknown["open_trips"], json!([]));
 }
 
 #[tokio::test]
@@ -175,21 +173,12 @@ async fn an_operator_books_a_trip_for_a_caller() {
             "note": "rings at the back door",
         })
     };
-    let book = async |order: Value| {
-        let key = Uuid::new_v4().to_string();
-        let headers = [("idempotency-key", &key[..])];
-        operator
-            .post_with("/v1/operator/trips", &headers, order)
-            .await
-    };
+    let book = async |order: Value| with_key(&operator, "/v1/operator/trips", order).await;
     let new = derived_rider("+14155550101");
     let booked = book(order("+14155550101", &new)).await;
     assert_eq!(booked.status, 201, "{booked:?}");
     assert_eq!(booked.body["rider"], id(&new));
-    let call = harness.peers.calls("create_trip").remove(0);
-    for sent in [&name, "rings at the back door", &new] {
-        assert!(call.body.contains(sent), "{sent}: {call:?}");
-    }
+    harness.assert_sent("create_trip", &[&name, "rings at the back door", &new]);
 
     // The price was made for another number.
     for (phone, rider) in [(KNOWN, &new[..]), ("+14155550101", ACCOUNT)] {
@@ -226,18 +215,15 @@ async fn a_new_account_gets_only_the_id_that_identity_derives_for_its_number() {
 
 #[tokio::test]
 async fn a_fleet_charges_only_cards_of_riders_who_have_requested_its_rides() {
-    let harness = Harness::with(|config| config.peers.payment = config.peers.trip.clone()).await;
+    let harness = Harness::with_payment().await;
     let me = harness.user(&of_acme());
     let claims = json!({"rider": id(ACCOUNT), "quote": Uuid::new_v4(), "needs": ["fleet:acme"]});
     let quote = signed_quote(&claims);
     let card = Uuid::new_v4();
     // Returns how the trip is paid, and whether it is with this card.
     let book = async || {
-        let key = Uuid::new_v4().to_string();
-        let headers = [("idempotency-key", &key[..])];
         let order = json!({"phone": KNOWN, "quote_token": quote, "card": card});
-        let path = "/v1/operator/trips";
-        let booked = me.post_with(path, &headers, order).await.body;
+        let booked = with_key(&me, "/v1/operator/trips", order).await.body;
         let asked = harness.peers.calls("create_trip").pop().unwrap();
         let with_card = asked.body.contains(&card.to_string());
         (booked["payment_method"].clone(), with_card)
@@ -269,17 +255,15 @@ async fn a_fleet_charges_only_cards_of_riders_who_have_requested_its_rides() {
 
 #[tokio::test]
 async fn a_card_that_a_rider_adds_later_does_not_pay_what_a_fleet_has_booked_ahead() {
-    let harness = Harness::with(|config| config.peers.payment = config.peers.trip.clone()).await;
+    let harness = Harness::with_payment().await;
     harness.peers.cardless.lock().insert(ACCOUNT.to_owned());
     let me = harness.user(&of_acme());
     let book = async |quoted_for: Option<Timestamp>, pickup_at: Option<Timestamp>| {
         let claims =
             json!({"rider": id(ACCOUNT), "needs": ["fleet:acme"], "pickup_at": quoted_for});
         let quote = signed_quote(&claims);
-        let key = Uuid::new_v4().to_string();
         let order = json!({"phone": KNOWN, "quote_token": quote, "pickup_at": pickup_at});
-        let headers = [("idempotency-key", &key[..])];
-        let booked = me.post_with("/v1/operator/trips", &headers, order).await;
+        let booked = with_key(&me, "/v1/operator/trips", order).await;
         booked.body["payment_method"].clone()
     };
     let later = Some(evening());
@@ -316,11 +300,7 @@ async fn an_operator_gives_a_trip_to_a_driver() {
         }),
         ..GetDriverPositionResponse::default()
     };
-    harness
-        .peers
-        .positions
-        .lock()
-        .insert(chosen.clone(), position);
+    harness.peers.put_position(&chosen, position);
     let path = format!("/v1/operator/trips/{}/assign", id(&ride.name));
     let body = json!({"driver": id(&chosen), "note": "knows the rider"});
     let assigned = operator.post(&path, body).await;
@@ -335,8 +315,7 @@ async fn an_operator_gives_a_trip_to_a_driver() {
         (60..900).contains(&offer["pickup_eta_s"].as_i64().unwrap()),
         "{offer}"
     );
-    let call = harness.peers.calls("assign_trip").remove(0);
-    assert!(call.body.contains(&name) && call.body.contains("knows the rider"));
+    harness.assert_sent("assign_trip", &[&name, "knows the rider"]);
     let without_reason = json!({"driver": id(&chosen), "note": " "});
     let refused = operator.post(&path, without_reason).await;
     refused.refused(400, "FIELD_INVALID");
@@ -352,12 +331,9 @@ async fn an_operator_writes_to_a_driver() {
     let sent = operator.post(&path, json!({"text": text})).await;
     assert_eq!(sent.status, 201, "{sent:?}");
     assert_eq!(sent.body["kind"], "OPERATOR_MESSAGE");
-    assert_eq!(
-        (&sent.body["text"], &sent.body["trip"]),
-        (&json!(text), &Value::Null)
-    );
-    let call = harness.peers.calls("send_message").remove(0);
-    assert!(call.body.contains(&driver), "{call:?}");
+    assert_eq!(sent.body["text"], json!(text));
+    assert_eq!(sent.body["trip"], Value::Null);
+    harness.assert_sent("send_message", &[&driver]);
 }
 
 #[tokio::test]

@@ -213,33 +213,23 @@ async fn both_sessions_renew_their_token_and_repeat_any_request_id() {
             token,
         }))
         .await;
-        let Down::Result(result) = app.receive().await else {
-            panic!("no result")
-        };
-        assert_eq!(
-            (&*result.request_id, &*result.reason),
-            ("renew 1", expected)
-        );
+        let result = app.result().await;
+        assert_eq!(result.request_id, "renew 1");
+        assert_eq!(result.reason, expected);
     }
 }
 
 #[tokio::test]
 async fn an_invalid_command_gets_a_result() {
     let harness = Harness::open().await;
-    let mut app = App::open(&harness, Some(&harness.token(&driver())))
-        .await
-        .unwrap();
+    let mut app = App::for_driver(&harness, &driver()).await;
     app.send(Up::Action(TripAction {
         request_id: "step 1".to_owned(),
         ..TripAction::default()
     }))
     .await;
     assert!(matches!(app.receive().await, Down::Error(_)));
-    let Down::Result(result) = app.receive().await else {
-        panic!("no result")
-    };
-    assert_eq!(
-        (&*result.request_id, &*result.reason),
-        ("step 1", "FIELD_INVALID")
-    );
+    let result = app.result().await;
+    assert_eq!(result.request_id, "step 1");
+    assert_eq!(result.reason, "FIELD_INVALID");
 }

@@ -16,9 +16,10 @@ use tonic::{Code, Status};
 use uuid::Uuid;
 
 use crate::{
+    bookings::with_key,
     harness::{
-        Harness, HttpResponse, PICKUP, RIDE_TRACE, TEST_TIMEOUT, driver, id, offered, ping, read,
-        rider, then, trip,
+        Harness, HttpResponse, PICKUP, RIDE_TRACE, TEST_TIMEOUT, driver, id, offered, operator,
+        ping, read, rider, then, trip,
     },
     peers::{refuse, signed_quote},
 };
@@ -27,17 +28,18 @@ fn point() -> serde_json::Value {
     json!({"lat": 37.77, "lon": -122.41})
 }
 
+/// The body of a valid request for a trip.
+fn order() -> serde_json::Value {
+    json!({"quote_token": signed_quote(&json!({}))})
+}
+
 #[tokio::test]
 async fn a_rider_gets_a_quote_and_requests_a_trip() {
     let harness = Harness::open().await;
     let name = rider();
     let me = harness.user(&name);
-    let quote = me
-        .post(
-            "/v1/quotes",
-            json!({"city": "sf", "pickup": point(), "dropoff": point()}),
-        )
-        .await;
+    let route = json!({"city": "sf", "pickup": point(), "dropoff": point()});
+    let quote = me.post("/v1/quotes", route).await;
     assert_eq!(quote.status, 201, "{quote:?}");
     assert_eq!(quote.body["pickup"], point());
     assert_eq!(
@@ -45,16 +47,11 @@ async fn a_rider_gets_a_quote_and_requests_a_trip() {
         json!({"amount_minor": 500, "currency": "USD"})
     );
     assert_eq!(quote.body["lines"][0]["label"], "base");
-    let key = Uuid::new_v4().to_string();
     let token = json!({"quote_token": quote.body["token"]});
-    let made = me
-        .post_with("/v1/trips", &[("idempotency-key", &key)], token)
-        .await;
+    let made = with_key(&me, "/v1/trips", token).await;
     assert_eq!(made.status, 201, "{made:?}");
-    assert_eq!(
-        (&made.body["state"], &made.body["start_code"]),
-        (&json!("REQUESTED"), &json!("1234"))
-    );
+    assert_eq!(made.body["state"], "REQUESTED");
+    assert_eq!(made.body["start_code"], "1234");
     let call = harness.peers.calls("create_trip").remove(0);
     assert!(call.body.contains(&name), "{call:?}");
     assert_eq!(call.authorization.as_deref(), Some("Bearer between-us"));
@@ -70,8 +67,7 @@ async fn idempotency_keys_are_unique_per_user_and_may_have_quotes() {
     let quoted = format!("\"{key}\"");
     for (user, key) in [(&me, &key), (&me, &quoted), (&other, &key)] {
         let headers = [("idempotency-key", key.as_str())];
-        let body = json!({"quote_token": signed_quote(&json!({}))});
-        let made = user.post_with("/v1/trips", &headers, body).await;
+        let made = user.post_with("/v1/trips", &headers, order()).await;
         assert_eq!(made.status, 201, "{made:?}");
     }
     let calls = harness.peers.calls("create_trip");
@@ -87,22 +83,15 @@ async fn a_request_for_a_trip_needs_an_idempotency_key() {
     let harness = Harness::open().await;
     let me = harness.user(&rider());
     let answer = me
-        .post(
-            "/v1/trips",
-            json!({"quote_token": signed_quote(&json!({}))}),
-        )
+        .post("/v1/trips", order())
         .await
         .refused(400, "FIELD_INVALID");
     assert_eq!(answer.body["field"], "Idempotency-Key");
     let too_long = "7".repeat(256);
     let bad = [("idempotency-key", too_long.as_str())];
-    me.post_with(
-        "/v1/trips",
-        &bad,
-        json!({"quote_token": signed_quote(&json!({}))}),
-    )
-    .await
-    .refused(400, "FIELD_INVALID");
+    me.post_with("/v1/trips", &bad, order())
+        .await
+        .refused(400, "FIELD_INVALID");
     assert!(harness.peers.calls("create_trip").is_empty());
 }
 
@@ -112,18 +101,8 @@ async fn a_call_to_an_unavailable_service_is_retried_with_the_same_request_id() 
     let me = harness.user(&rider());
     let key = Uuid::new_v4().to_string();
     let headers = [("idempotency-key", key.as_str())];
-    let ask = || {
-        me.post_with(
-            "/v1/trips",
-            &headers,
-            json!({"quote_token": signed_quote(&json!({}))}),
-        )
-    };
-    for _ in 0..2 {
-        harness
-            .peers
-            .fail_next("create_trip", Status::unavailable("away"));
-    }
+    let ask = || me.post_with("/v1/trips", &headers, order());
+    harness.fail_calls("create_trip", 2, &Status::unavailable("away"));
     assert_eq!(ask().await.status, 201);
     let calls = harness.peers.calls("create_trip");
     assert_eq!(calls.len(), 3);
@@ -132,11 +111,7 @@ async fn a_call_to_an_unavailable_service_is_retried_with_the_same_request_id() 
         calls.iter().all(|call| call.request_id() == id),
         "{calls:?}"
     );
-    for _ in 0..3 {
-        harness
-            .peers
-            .fail_next("create_trip", Status::unavailable("away"));
-    }
+    harness.fail_calls("create_trip", 3, &Status::unavailable("away"));
     let answer = ask().await.refused(503, "UNAVAILABLE");
     assert!(answer.header("retry-after").is_some());
 }
@@ -153,50 +128,25 @@ async fn errors_of_other_services_keep_their_reasons() {
         &refuse(Code::ResourceExhausted, "OVERLOADED"),
         Duration::from_millis(2_500),
     );
-    let cases = [
-        (
-            refuse(Code::InvalidArgument, "REQUEST_ID_REUSED"),
-            400,
-            "REQUEST_ID_REUSED",
-            None,
-        ),
-        (
-            refuse(Code::NotFound, "TRIP_NOT_FOUND"),
-            404,
-            "TRIP_NOT_FOUND",
-            None,
-        ),
-        (
-            refuse(Code::FailedPrecondition, "TRIP_STARTED"),
-            409,
-            "TRIP_STARTED",
-            None,
-        ),
+    let reused = refuse(Code::InvalidArgument, "REQUEST_ID_REUSED");
+    let missing = refuse(Code::NotFound, "TRIP_NOT_FOUND");
+    let started = refuse(Code::FailedPrecondition, "TRIP_STARTED");
+    let foreign = refuse(Code::PermissionDenied, "NOT_YOUR_TRIP");
+    let late = refuse(Code::DeadlineExceeded, "DEADLINE_EXCEEDED");
+    let untrusted = Status::unauthenticated("between services");
+    for (failure, status, reason, retry_after) in [
+        (reused, 400, "REQUEST_ID_REUSED", None),
+        (missing, 404, "TRIP_NOT_FOUND", None),
+        (started, 409, "TRIP_STARTED", None),
         (busy, 409, "REQUEST_IN_FLIGHT", Some("1")),
         (refuse(Code::Aborted, "CONTENDED"), 409, "CONTENDED", None),
-        (
-            refuse(Code::PermissionDenied, "NOT_YOUR_TRIP"),
-            404,
-            "TRIP_NOT_FOUND",
-            None,
-        ),
+        (foreign, 404, "TRIP_NOT_FOUND", None),
         (full, 429, "OVERLOADED", Some("3")),
-        (
-            refuse(Code::DeadlineExceeded, "DEADLINE_EXCEEDED"),
-            504,
-            "DEADLINE_EXCEEDED",
-            None,
-        ),
+        (late, 504, "DEADLINE_EXCEEDED", None),
         (refuse(Code::Internal, "SQL"), 500, "INTERNAL", None),
         (Status::unknown("a panic"), 500, "INTERNAL", None),
-        (
-            Status::unauthenticated("between services"),
-            500,
-            "INTERNAL",
-            None,
-        ),
-    ];
-    for (failure, status, reason, retry_after) in cases {
+        (untrusted, 500, "INTERNAL", None),
+    ] {
         harness.peers.fail_next("cancel_trip", failure);
         let answer = me
             .post(&path, json!({"reason": "changed_mind"}))
@@ -219,26 +169,19 @@ async fn the_rider_and_the_driver_can_see_a_trip() {
     let ride = then(&offered(&driver, 2), State::EnRoute, &driver);
     harness.peers.put(&ride);
     let path = format!("/v1/trips/{}", id(&ride.name));
-    let own = harness.user(&ride.rider).get(&path).await;
+    let me = harness.user(&ride.rider);
+    let own = me.get(&path).await;
     assert_eq!((own.status, &own.body["start_code"]), (200, &json!("1234")));
     let driven = harness.user(&driver).get(&path).await;
     assert_eq!((driven.status, driven.body.get("start_code")), (200, None));
     // Responses use upper case, so requests accept it as well.
-    let cancelled = harness
-        .user(&ride.rider)
-        .post(
-            &format!("{path}/cancel"),
-            json!({"reason": "WAITED_TOO_LONG"}),
-        )
-        .await;
+    let reason = json!({"reason": "WAITED_TOO_LONG"});
+    let cancelled = me.post(&format!("{path}/cancel"), reason).await;
     assert_eq!(
         cancelled.body["cancellation"]["reason"], "WAITED_TOO_LONG",
         "{cancelled:?}"
     );
-    let mine = harness
-        .user(&ride.rider)
-        .get("/v1/trips?state=EN_ROUTE,ARRIVED")
-        .await;
+    let mine = me.get("/v1/trips?state=EN_ROUTE,ARRIVED").await;
     assert_eq!(
         mine.body["trips"].as_array().map(Vec::len),
         Some(1),
@@ -256,7 +199,7 @@ async fn another_users_trip_and_a_missing_trip_have_the_same_response() {
     harness.peers.put(&ride);
     let rider = harness.user(&rider());
     let driver = harness.user(&driver());
-    let operator = harness.user(&format!("operators/{}", Uuid::new_v4()));
+    let operator = harness.user(&operator());
     let at = json!({"position": point()});
     let commands = [
         (&rider, "/cancel", json!({"reason": "changed_mind"})),
@@ -298,10 +241,8 @@ async fn another_users_trip_and_a_missing_trip_have_the_same_response() {
     }
     // Only drivers who had an offer of the trip may learn its state.
     let accept = format!("{}/accept", paths[0]);
-    for _ in 0..2 {
-        let over = refuse(Code::FailedPrecondition, "TRIP_COMPLETED");
-        harness.peers.fail_next("accept_offer", over);
-    }
+    let over = refuse(Code::FailedPrecondition, "TRIP_COMPLETED");
+    harness.fail_calls("accept_offer", 2, &over);
     let stranger = driver.post(&accept, json!({"epoch": 1})).await;
     stranger.refused(404, "TRIP_NOT_FOUND");
     let asked = harness
@@ -362,8 +303,7 @@ async fn an_invalid_request_names_the_field() {
 async fn unknown_routes_and_long_bodies_give_problem_json() {
     let harness = Harness::with(|config| config.http.max_body_bytes = 1_000).await;
     let me = harness.user(&rider());
-    let stranger = reqwest::Client::new().get(harness.url("/healthz"));
-    assert_eq!(read(stranger).await.status, 200);
+    assert_eq!(harness.get("/healthz").await.status, 200);
     me.get("/v1/nothing").await.refused(404, "ROUTE_NOT_FOUND");
     me.get("/v1/quotes")
         .await
@@ -430,17 +370,11 @@ async fn commands_have_the_drivers_id() {
         let answer = me
             .post(&format!("/v1/trips/{}/{step}", id(&ride.name)), body)
             .await;
-        assert_eq!(
-            (answer.status, answer.body["state"].as_str()),
-            (200, Some(state)),
-            "{step} {answer:?}"
-        );
+        assert_eq!(answer.status, 200, "{step} {answer:?}");
+        assert_eq!(answer.body["state"], state, "{step} {answer:?}");
     }
     for method in ["accept_offer", "arrive_trip", "start_trip", "complete_trip"] {
-        assert!(
-            harness.peers.calls(method)[0].body.contains(&name),
-            "{method}"
-        );
+        harness.assert_sent(method, &[&name]);
     }
 }
 
@@ -448,15 +382,14 @@ async fn commands_have_the_drivers_id() {
 async fn invalid_pings_are_rejected_one_by_one() {
     let harness = Harness::open().await;
     let name = driver();
+    let me = harness.user(&name);
+    let batch = |pings: &[serde_json::Value]| json!({"city": "sf", "pings": pings});
     let mut pings: Vec<_> = [1, 2, -1, 4].map(ping).into();
     for ping in &mut pings {
         ping.as_object_mut().unwrap().remove("type");
     }
     pings[0]["lat"] = json!(91);
-    let answer = harness
-        .user(&name)
-        .post("/v1/driver/pings", json!({"city": "sf", "pings": pings}))
-        .await;
+    let answer = me.post("/v1/driver/pings", batch(&pings)).await;
     assert_eq!(answer.body["accepted"], 2, "{answer:?}");
     let rejected: Vec<_> = answer.body["rejected"]
         .as_array()
@@ -471,10 +404,7 @@ async fn invalid_pings_are_rejected_one_by_one() {
     pings[0]["driver"] = json!("drivers/other");
     pings[1]["accuracy_m"] = json!("good");
     pings[2] = json!({});
-    let answer = harness
-        .user(&name)
-        .post("/v1/driver/pings", json!({"city": "sf", "pings": pings}))
-        .await;
+    let answer = me.post("/v1/driver/pings", batch(&pings)).await;
     assert_eq!(answer.body["accepted"], 1, "{answer:?}");
     for (index, field) in ["driver", "accuracy_m", "lat"].into_iter().enumerate() {
         let refused = &answer.body["rejected"][index];
@@ -496,10 +426,10 @@ async fn nearby_drivers_can_be_those_of_a_product_and_needs_but_not_of_a_fleet()
     }
     let path = format!("{near}&product=xl&needs=pets,child_seat");
     assert_eq!(me.get(&path).await.status, 200);
-    let asked = &harness.peers.calls("find_nearby")[0].body;
-    for part in [r#"product: "xl""#, r#"needs: ["child_seat", "pets"]"#] {
-        assert!(asked.contains(part), "{part} is not in {asked}");
-    }
+    harness.assert_sent(
+        "find_nearby",
+        &[r#"product: "xl""#, r#"needs: ["child_seat", "pets"]"#],
+    );
 }
 
 #[tokio::test]
@@ -645,10 +575,7 @@ async fn a_failed_call_for_a_position_is_not_retried() {
     let name = driver();
     let ride = then(&offered(&name, 2), State::EnRoute, &name);
     harness.peers.put(&ride);
-    for _ in 0..2 {
-        let away = Status::unavailable("away");
-        harness.peers.fail_next("get_driver_position", away);
-    }
+    harness.fail_calls("get_driver_position", 2, &Status::unavailable("away"));
     let shown = harness
         .user(&ride.rider)
         .get(&format!("/v1/trips/{}", id(&ride.name)))
@@ -662,11 +589,7 @@ async fn a_failed_call_for_a_position_is_not_retried() {
 async fn a_rider_can_book_ahead_and_pay_in_cash() {
     let harness = Harness::open().await;
     let me = harness.user(&rider());
-    let ask = |body| async {
-        let key = Uuid::new_v4().to_string();
-        let headers = [("idempotency-key", key.as_str())];
-        me.post_with("/v1/trips", &headers, body).await
-    };
+    let ask = |body| with_key(&me, "/v1/trips", body);
     let booked = ask(json!({
         "quote_token": signed_quote(&json!({})),
         "pickup_at": "2008-05-30T20:00:00Z",
@@ -674,20 +597,12 @@ async fn a_rider_can_book_ahead_and_pay_in_cash() {
     }))
     .await;
     assert_eq!(booked.status, 201, "{booked:?}");
-    let call = harness.peers.calls("create_trip").remove(0);
-    assert!(call.body.contains("payment_method: Cash"), "{call:?}");
-    assert!(call.body.contains("seconds: 1212177600"), "{call:?}");
-    for (wrong, field) in [
-        (
-            json!({"quote_token": "x", "payment_method": "cheque"}),
-            "payment_method",
-        ),
-        (
-            json!({"quote_token": "x", "pickup_at": "tomorrow"}),
-            "pickup_at",
-        ),
-    ] {
-        let refused = ask(wrong).await;
+    harness.assert_sent(
+        "create_trip",
+        &["payment_method: Cash", "seconds: 1212177600"],
+    );
+    for (field, wrong) in [("payment_method", "cheque"), ("pickup_at", "tomorrow")] {
+        let refused = ask(json!({"quote_token": "x", field: wrong})).await;
         assert_eq!(refused.status, 400, "{refused:?}");
         assert!(
             refused.body["detail"].as_str().unwrap().contains(field),
@@ -709,12 +624,8 @@ async fn drivers_report_no_shows_and_operators_reassign_trips() {
         .await;
     assert_eq!(reported.status, 200, "{reported:?}");
     assert_eq!(reported.body["state"], "CANCELLED");
-    assert!(
-        harness.peers.calls("report_no_show")[0]
-            .body
-            .contains(&name)
-    );
-    let operator = harness.user(&format!("operators/{}", Uuid::new_v4()));
+    harness.assert_sent("report_no_show", &[&name]);
+    let operator = harness.user(&operator());
     let path = format!("/v1/operator/trips/{trip}/reassign");
     let silent = operator.post(&path, json!({"note": " "})).await;
     assert_eq!(silent.status, 400, "{silent:?}");
@@ -733,7 +644,7 @@ async fn drivers_report_no_shows_and_operators_reassign_trips() {
 #[tokio::test]
 async fn requests_that_move_money_need_an_idempotency_key() {
     let harness = Harness::open().await;
-    let operator = harness.user(&format!("operators/{}", Uuid::new_v4()));
+    let operator = harness.user(&operator());
     let me = harness.user(&rider());
     let trip = Uuid::new_v4();
     let payout = Uuid::new_v4();

@@ -4,12 +4,18 @@ use std::time::Duration;
 
 use hexcab_proto::{
     location::v1::GetDriverPositionResponse,
-    trip::v1::{OfferMade, State, TripCompleted, trip_event::Event},
+    trip::v1::{State, TripCompleted, trip_event::Event},
 };
 use hexcab_testkit::eventually;
 use serde_json::json;
 
-use crate::harness::{Harness, PICKUP, driver, evening, id, offered, ping, rider, then, trip};
+use crate::harness::{
+    Harness, PICKUP, driver, evening, id, offer_made, offered, ping, rider, then, trip,
+};
+
+fn completed() -> Event {
+    Event::Completed(TripCompleted::default())
+}
 
 #[tokio::test]
 async fn a_rider_gets_their_trip_and_every_change_once() {
@@ -19,25 +25,16 @@ async fn a_rider_gets_their_trip_and_every_change_once() {
     harness.peers.put(&requested);
     let mut app = harness.user(&requested.rider).ws("/v1/rider/ws").await;
     let first = app.receive().await;
-    assert_eq!(
-        (&first["type"], &first["trip"]["state"]),
-        (&json!("trip"), &json!("REQUESTED"))
-    );
+    assert_eq!(first["type"], "trip");
+    assert_eq!(first["trip"]["state"], "REQUESTED");
     assert_eq!(first["trip"]["start_code"], "1234");
     let mut offer = offered(&driver, 2);
     offer.name.clone_from(&requested.name);
     offer.rider.clone_from(&requested.rider);
     let taken = then(&offer, State::EnRoute, &driver);
     let done = then(&taken, State::Completed, &driver);
-    let made = || {
-        Event::OfferMade(OfferMade {
-            driver: driver.clone(),
-            epoch: 1,
-            ..OfferMade::default()
-        })
-    };
     for trip in [&requested, &offer, &offer, &taken, &offer, &taken, &done] {
-        harness.publish_as(trip, made()).await;
+        harness.publish_as(trip, offer_made(&driver)).await;
     }
     let mut received = Vec::new();
     while received.len() < 3 {
@@ -53,9 +50,7 @@ async fn a_rider_is_notified_only_of_their_own_trips() {
     let others = trip(State::Requested, 1);
     let mut app = harness.user(&mine.rider).ws("/v1/rider/ws").await;
     for trip in [&others, &mine] {
-        harness
-            .publish_as(trip, Event::Completed(TripCompleted::default()))
-            .await;
+        harness.publish_as(trip, completed()).await;
     }
     assert_eq!(app.receive().await["trip"]["id"], id(&mine.name));
     app.send_text("hello").await;
@@ -68,9 +63,7 @@ async fn all_sessions_of_a_rider_are_notified() {
     let mine = trip(State::Requested, 1);
     let me = harness.user(&mine.rider);
     let mut apps = [me.ws("/v1/rider/ws").await, me.ws("/v1/rider/ws").await];
-    harness
-        .publish_as(&mine, Event::Completed(TripCompleted::default()))
-        .await;
+    harness.publish_as(&mine, completed()).await;
     for app in &mut apps {
         assert_eq!(app.receive().await["trip"]["id"], id(&mine.name));
     }
@@ -82,15 +75,13 @@ async fn a_rider_gets_the_drivers_position_until_the_trip_ends() {
     let driver = driver();
     let taken = then(&offered(&driver, 2), State::EnRoute, &driver);
     harness.peers.put(&taken);
-    let name = driver.clone();
-    let record = GetDriverPositionResponse::default();
     let known = GetDriverPositionResponse {
         position: Some(PICKUP),
         age_ms: 700,
         heading_deg: 90,
-        ..record
+        ..GetDriverPositionResponse::default()
     };
-    harness.peers.positions.lock().insert(name, known);
+    harness.peers.put_position(&driver, known);
     let mut app = harness.user(&taken.rider).ws("/v1/rider/ws").await;
     assert_eq!(app.receive().await["trip"]["state"], "EN_ROUTE");
     let seen = async {
@@ -109,10 +100,8 @@ async fn a_rider_gets_the_drivers_position_until_the_trip_ends() {
         }
     };
     let message = tokio::select! { message = seen => message, () = ticking => unreachable!() };
-    assert_eq!(
-        (&message["trip"], &message["heading_deg"]),
-        (&json!(id(&taken.name)), &json!(90))
-    );
+    assert_eq!(message["trip"], id(&taken.name));
+    assert_eq!(message["heading_deg"], 90);
     assert_eq!(message["age_ms"], 700);
     let shown = harness
         .user(&taken.rider)
@@ -125,9 +114,7 @@ async fn a_rider_gets_the_drivers_position_until_the_trip_ends() {
 
     // After the end of the trip, the gateway no longer asks for the position.
     let done = then(&taken, State::Completed, &driver);
-    harness
-        .publish_as(&done, Event::Completed(TripCompleted::default()))
-        .await;
+    harness.publish_as(&done, completed()).await;
     while app.receive().await["trip"]["state"] != "COMPLETED" {}
     let asked = harness.peers.calls("get_driver_positions").len();
     for _ in 0..20 {
@@ -151,7 +138,7 @@ async fn without_events_a_rider_gets_no_position_after_the_office_has_ended_the_
             position: Some(PICKUP),
             ..GetDriverPositionResponse::default()
         };
-        harness.peers.positions.lock().insert(driver, known);
+        harness.peers.put_position(&driver, known);
         taken
     });
     let mut app = harness.user(&name).ws("/v1/rider/ws").await;
@@ -192,24 +179,14 @@ async fn during_an_outage_of_location_the_rider_gets_the_last_ping() {
     let mut driving = ping(evening().timestamp_millis());
     driving["status"] = json!("en_route");
     car.send(driving).await;
-    let sent = || {
-        harness
-            .peers
-            .pings
-            .lock()
-            .iter()
-            .any(|ping| ping.driver == driver)
-            .then_some(())
-    };
-    eventually(async || sent()).await;
+    harness.until_ping(|ping| ping.driver == driver).await;
     let mut app = harness.user(&taken.rider).ws("/v1/rider/ws").await;
     assert_eq!(app.receive().await["type"], "trip");
     let away = tonic::Status::unavailable("away");
     harness.peers.fail_next("get_driver_positions", away);
     harness.clock.advance(Duration::from_secs(2));
     let at = app.receive().await;
-    assert_eq!(
-        (&at["type"], &at["lat"], &at["age_ms"]),
-        (&json!("driver_position"), &json!(37.77), &json!(2_000))
-    );
+    assert_eq!(at["type"], "driver_position");
+    assert_eq!(at["lat"], json!(37.77));
+    assert_eq!(at["age_ms"], 2_000);
 }

@@ -1,8 +1,5 @@
 //! Tests of suggestions to idle drivers.
 
-use std::sync::Arc;
-
-use hexcab_chassis::Tasks;
 use hexcab_proto::{
     convert::to_timestamp,
     dispatch::v1::{SuggestionEnded, SuggestionMade, SuggestionOutcome, SuggestionReason},
@@ -19,20 +16,15 @@ use uuid::Uuid;
 use crate::{
     grpc::App,
     harness::{Harness, PICKUP, driver},
-    peers::{self, Peers, refuse},
+    peers::refuse,
 };
 
 const ID: &str = "7f1f3a52-6f3e-4f43-8e3a-1a2b3c4d5e60";
 
 /// Starts a gateway with a fake of dispatch.
 async fn harness() -> Harness {
-    let tasks = Tasks::new();
-    let peers = Arc::new(Peers::default());
-    let at = peers::serve(peers.clone(), &tasks).await;
-    Harness::before(peers, at, tasks, |config| {
-        config.peers.dispatch = format!("http://{at}");
-    })
-    .await
+    // The fakes of all services have one address.
+    Harness::with(|config| config.peers.dispatch = config.peers.trip.clone()).await
 }
 
 fn made(driver: &str) -> SuggestionMade {
@@ -87,10 +79,7 @@ async fn a_driver_gets_and_dismisses_a_suggestion_over_a_websocket() {
         app.receive().await,
         json!({"type": "result", "request_id": key, "ok": true})
     );
-    let call = harness.peers.calls("answer_suggestion").remove(0);
-    for part in [&name, ID, "follow: false"] {
-        assert!(call.body.contains(part), "{call:?}");
-    }
+    harness.assert_sent("answer_suggestion", &[&name, ID, "follow: false"]);
     harness
         .publish_dispatch("SuggestionEnded", &name, &ended(&name))
         .await;
@@ -111,10 +100,9 @@ async fn a_refused_reply_has_a_reason() {
     app.send(json!({"type": "follow", "request_id": key, "suggestion": ID}))
         .await;
     let result = app.receive().await;
-    assert_eq!(
-        (&result["request_id"], &result["ok"], &result["reason"]),
-        (&json!(key), &json!(false), &json!("SUGGESTION_OVER"))
-    );
+    assert_eq!(result["request_id"], json!(key));
+    assert_eq!(result["ok"], false);
+    assert_eq!(result["reason"], "SUGGESTION_OVER");
 }
 
 #[tokio::test]
@@ -128,37 +116,24 @@ async fn a_new_session_gets_the_open_suggestion() {
         .insert(name.clone(), made(&name));
     let mut app = harness.user(&name).ws("/v1/driver/ws?city=sf").await;
     let message = app.receive().await;
-    assert_eq!(
-        (&message["type"], &message["suggestion"]),
-        (&json!("suggestion"), &json!(ID))
-    );
+    assert_eq!(message["type"], "suggestion");
+    assert_eq!(message["suggestion"], ID);
 }
 
 #[tokio::test]
 async fn a_driver_gets_and_follows_a_suggestion_over_grpc() {
     let harness = harness().await;
     let name = driver();
-    let mut app = App::open(&harness, Some(&harness.token(&name)))
-        .await
-        .unwrap();
+    let mut app = App::for_driver(&harness, &name).await;
     harness
         .publish_dispatch("SuggestionMade", &name, &made(&name))
         .await;
     let Down::Suggestion(message) = app.receive().await else {
         panic!("no suggestion")
     };
-    assert_eq!(
-        (
-            message.suggestion.as_str(),
-            message.destination,
-            message.reason.as_str()
-        ),
-        (
-            made(&name).suggestion.as_str(),
-            Some(PICKUP),
-            "BETTER_CHANCE"
-        )
-    );
+    assert_eq!(message.suggestion, made(&name).suggestion);
+    assert_eq!(message.destination, Some(PICKUP));
+    assert_eq!(message.reason, "BETTER_CHANCE");
     let request_id = Uuid::new_v4().to_string();
     app.send(Up::SuggestionAnswer(SuggestionAnswer {
         request_id: request_id.clone(),
@@ -166,18 +141,10 @@ async fn a_driver_gets_and_follows_a_suggestion_over_grpc() {
         follow: true,
     }))
     .await;
-    let Down::Result(result) = app.receive().await else {
-        panic!("no result")
-    };
-    assert_eq!(
-        (result.request_id, result.reason),
-        (request_id, String::new())
-    );
-    assert!(
-        harness.peers.calls("answer_suggestion")[0]
-            .body
-            .contains("follow: true")
-    );
+    let result = app.result().await;
+    assert_eq!(result.request_id, request_id);
+    assert_eq!(result.reason, "");
+    harness.assert_sent("answer_suggestion", &["follow: true"]);
     harness
         .publish_dispatch("SuggestionEnded", &name, &ended(&name))
         .await;

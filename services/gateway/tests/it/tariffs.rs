@@ -15,15 +15,9 @@ async fn a_quote_is_for_the_pickup_time_and_the_needs_of_the_rider() {
     let place = json!({"lat": 37.77, "lon": -122.41});
     let ride = json!({"city": "sf", "pickup": place, "dropoff": place, "pickup_at": "2008-05-31T12:00:00Z", "needs": ["pets"]});
     let quote = harness.user(&rider()).post("/v1/quotes", ride).await;
-    assert_eq!(
-        (quote.status, &quote.body["is_estimate"]),
-        (201, &json!(false))
-    );
-    let call = harness.peers.calls("create_quote").remove(0);
-    assert!(
-        call.body.contains("1212235200") && call.body.contains("pets"),
-        "{call:?}"
-    );
+    assert_eq!(quote.status, 201);
+    assert_eq!(quote.body["is_estimate"], false);
+    harness.assert_sent("create_quote", &["1212235200", "pets"]);
 }
 
 #[tokio::test]
@@ -39,11 +33,7 @@ async fn what_a_taximeter_shows_reaches_the_trip() {
         .post(&path, json!({"metered": metered}))
         .await;
     assert_eq!(done.status, 200, "{done:?}");
-    assert!(
-        harness.peers.calls("complete_trip")[0]
-            .body
-            .contains("2380")
-    );
+    harness.assert_sent("complete_trip", &["2380"]);
 
     harness.peers.put(&ride);
     let operator = format!("operators/{}", Uuid::new_v4());
@@ -51,11 +41,7 @@ async fn what_a_taximeter_shows_reaches_the_trip() {
     let body = json!({"note": "a detour", "metered": metered});
     let done = harness.user(&operator).post(&path, body).await;
     assert_eq!(done.status, 200, "{done:?}");
-    assert!(
-        harness.peers.calls("force_complete_trip")[0]
-            .body
-            .contains("2380")
-    );
+    harness.assert_sent("force_complete_trip", &["2380"]);
 }
 
 #[tokio::test]

@@ -119,23 +119,16 @@ async fn positions_of_all_versions_of_the_app_reach_location() {
     let form = position(37.77);
     for (query, body) in [(&form[..], ""), ("", &form[..]), ("", &json.to_string())] {
         let answer = report(&harness, &key.to_uppercase(), query, body).await;
-        assert_eq!(
-            (answer.status, &answer.body["accepted"]),
-            (200, &json!(true))
-        );
+        assert_eq!(answer.status, 200);
+        assert_eq!(answer.body["accepted"], true);
     }
     let pings = pings(&harness, &driver);
     assert_eq!(pings.len(), 3);
     for ping in pings {
-        assert_eq!(
-            (
-                ping.lat_e7,
-                ping.speed_cm_s,
-                ping.accuracy_m,
-                ping.record_time_ms
-            ),
-            (377_700_000, 514, 5, evening().timestamp_millis())
-        );
+        assert_eq!(ping.lat_e7, 377_700_000);
+        assert_eq!(ping.speed_cm_s, 514);
+        assert_eq!(ping.accuracy_m, 5);
+        assert_eq!(ping.record_time_ms, evening().timestamp_millis());
         assert_eq!(ping.status(), DriverStatus::Available);
     }
     let secret = spans_with("url.path", &format!("/v1/traccar/{}", key.to_uppercase()));
@@ -154,12 +147,9 @@ async fn the_status_follows_the_trip_and_the_choice_of_the_driver() {
         pings(&harness, &name).last().unwrap().status()
     };
     assert_eq!(status().await, DriverStatus::Available);
-    let offline = harness
-        .client
-        .put(harness.url("/v1/driver/position-keys"))
-        .json(&json!({"available": false}))
-        .bearer_auth(&app.token);
-    assert_eq!(read(offline).await.status, 204);
+    let offline = json!({"available": false});
+    let answer = app.put("/v1/driver/position-keys", offline).await;
+    assert_eq!(answer.status, 204);
     assert_eq!(status().await, DriverStatus::Offline);
 
     let accepted = then(&offered(&name, 2), State::EnRoute, &name);
@@ -189,10 +179,8 @@ async fn the_app_never_repeats_a_position() {
     let key = position_key(&driver);
     let refused = async |query: &str| {
         let answer = report(&harness, &key, query, "").await;
-        assert_eq!(
-            (answer.status, &answer.body["accepted"]),
-            (200, &json!(false))
-        );
+        assert_eq!(answer.status, 200);
+        assert_eq!(answer.body["accepted"], false);
         answer.body["reason"].as_str().unwrap().to_owned()
     };
     for (query, reason) in [
@@ -209,10 +197,7 @@ async fn the_app_never_repeats_a_position() {
     assert_eq!(refused(&position(37.77)).await, "CITY_UNKNOWN");
     // The app would wait for up to five minutes after an outage, and then send all old positions
     // first.
-    for _ in 0..10 {
-        let away = Status::unavailable("away");
-        harness.peers.fail_next("report_pings", away);
-    }
+    harness.fail_calls("report_pings", 10, &Status::unavailable("away"));
     assert_eq!(refused(&position(37.77)).await, "UNAVAILABLE");
 }
 
@@ -248,9 +233,7 @@ async fn the_sos_button_calls_the_operators_also_without_a_position() {
 async fn the_app_repeats_an_sos_until_it_is_stored() {
     let harness = Harness::open().await;
     let driver = driver();
-    harness
-        .peers
-        .fail_next("raise_sos", Status::unavailable("down"));
+    harness.fail_calls("raise_sos", 1, &Status::unavailable("down"));
     let key = position_key(&driver);
     let sos = format!("{}&alarm=sos", position(37.77));
     let answer = report(&harness, &key, "", &sos).await;

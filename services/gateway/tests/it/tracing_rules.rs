@@ -1,13 +1,16 @@
 //! Tests that all steps of a ride are in one trace, as the other services see it.
 
-use hexcab_proto::trip::v1::{OfferMade, trip_event::Event};
+use hexcab_proto::trip::v1::State;
 use hexcab_telemetry::trace_id;
 use hexcab_testkit::eventually;
 use serde_json::json;
 use uuid::Uuid;
 
 use crate::{
-    harness::{Harness, RIDE, RIDE_TRACE, driver, event, id, offered, rider, spans_with, trip},
+    harness::{
+        Harness, HttpResponse, RIDE, RIDE_TRACE, driver, event, id, offer_made, offered, rider,
+        spans_with, trip,
+    },
     peers::{Call, signed_quote},
 };
 
@@ -20,6 +23,10 @@ fn trace_of(call: &Call) -> String {
         .to_owned()
 }
 
+fn trace_in(answer: &HttpResponse) -> Option<&str> {
+    trace_id(answer.header("traceparent").unwrap())
+}
+
 #[tokio::test]
 async fn a_quote_starts_a_new_trace() {
     let harness = Harness::open().await;
@@ -29,11 +36,9 @@ async fn a_quote_starts_a_new_trace() {
         .user(&rider())
         .post_with("/v1/quotes", &[("traceparent", APP)], body)
         .await;
-    let given = trace_id(answer.header("traceparent").unwrap())
-        .unwrap()
-        .to_owned();
+    let given = trace_in(&answer).unwrap();
     assert_ne!(
-        Some(given.as_str()),
+        Some(given),
         trace_id(APP),
         "the app's trace is linked, not continued"
     );
@@ -50,10 +55,7 @@ async fn a_trip_continues_the_trace_of_its_quote() {
         .user(&rider())
         .post_with("/v1/trips", &headers, body)
         .await;
-    assert_eq!(
-        trace_id(answer.header("traceparent").unwrap()),
-        Some(RIDE_TRACE)
-    );
+    assert_eq!(trace_in(&answer), Some(RIDE_TRACE));
     assert_eq!(answer.body["trace_id"], RIDE_TRACE);
     let call = harness.peers.calls("create_trip").remove(0);
     assert_eq!(trace_of(&call), RIDE_TRACE);
@@ -67,23 +69,15 @@ async fn a_trip_continues_the_trace_of_its_quote() {
 #[tokio::test]
 async fn a_command_continues_the_trace_of_its_trip() {
     let harness = Harness::open().await;
-    let ride = trip(hexcab_proto::trip::v1::State::Requested, 1);
+    let ride = trip(State::Requested, 1);
     harness.peers.put(&ride);
     let cancel = format!("/v1/trips/{}/cancel", id(&ride.name));
     let me = harness.user(&ride.rider);
     for _ in 0..2 {
-        let answer = me
-            .post_with(
-                &cancel,
-                &[("traceparent", APP)],
-                json!({"reason": "changed_mind"}),
-            )
-            .await;
+        let body = json!({"reason": "changed_mind"});
+        let answer = me.post_with(&cancel, &[("traceparent", APP)], body).await;
         assert_eq!(answer.status, 200, "{answer:?}");
-        assert_eq!(
-            trace_id(answer.header("traceparent").unwrap()),
-            Some(RIDE_TRACE)
-        );
+        assert_eq!(trace_in(&answer), Some(RIDE_TRACE));
     }
     assert_eq!(
         harness.peers.calls("get_trip").len(),
@@ -94,12 +88,10 @@ async fn a_command_continues_the_trace_of_its_trip() {
         assert_eq!(trace_of(&call), RIDE_TRACE);
     }
     let key = json!({"quote_token": "x"});
-    let nobody = reqwest::Client::new().post(harness.url(&cancel)).json(&key);
-    let refused = crate::harness::read(nobody)
-        .await
-        .refused(401, "TOKEN_MISSING");
+    let answer = harness.post(&cancel, &[], key).await;
+    let refused = answer.refused(401, "TOKEN_MISSING");
     assert_ne!(
-        trace_id(refused.header("traceparent").unwrap()),
+        trace_in(&refused),
         Some(RIDE_TRACE),
         "a request without a token is not in the ride's trace"
     );
@@ -108,7 +100,7 @@ async fn a_command_continues_the_trace_of_its_trip() {
 #[tokio::test]
 async fn a_refused_caller_does_not_get_the_trace_of_a_trip() {
     let harness = Harness::open().await;
-    let ride = trip(hexcab_proto::trip::v1::State::Requested, 1);
+    let ride = trip(State::Requested, 1);
     harness.peers.put(&ride);
     let end = format!("/v1/operator/trips/{}/end", id(&ride.name));
     let mut key = harness.user(&rider());
@@ -117,10 +109,7 @@ async fn a_refused_caller_does_not_get_the_trace_of_a_trip() {
         .post(&end, json!({"note": "test"}))
         .await
         .refused(403, "SCOPE_MISSING");
-    assert_ne!(
-        trace_id(refused.header("traceparent").unwrap()),
-        Some(RIDE_TRACE)
-    );
+    assert_ne!(trace_in(&refused), Some(RIDE_TRACE));
 }
 
 #[tokio::test]
@@ -131,16 +120,7 @@ async fn a_command_in_a_session_continues_the_trace_of_its_trip() {
     harness.peers.put(&ride);
     let mut app = harness.user(&name).ws("/v1/driver/ws?city=sf").await;
     assert_eq!(app.receive().await["traceparent"], RIDE);
-    harness
-        .publish_as(
-            &ride,
-            Event::OfferMade(OfferMade {
-                driver: name,
-                epoch: 1,
-                ..OfferMade::default()
-            }),
-        )
-        .await;
+    harness.publish_as(&ride, offer_made(&name)).await;
     app.send(
         json!({"type": "accept", "request_id": Uuid::new_v4(), "trip": id(&ride.name), "epoch": 1}),
     )
@@ -170,18 +150,11 @@ async fn only_spans_in_the_rides_trace_have_the_trip_id() {
     // A read is no step of the ride, whether the trip is cached or not.
     let read = me.get(&format!("/v1/trips/{trip}")).await;
     assert_eq!(read.status, 200, "{read:?}");
-    assert_ne!(
-        trace_id(read.header("traceparent").unwrap()),
-        Some(RIDE_TRACE)
-    );
+    assert_ne!(trace_in(&read), Some(RIDE_TRACE));
     // One event is in the ride's trace, and one has no trace.
     for (version, context) in [(3, Some(RIDE)), (4, None)] {
         ride.version = version;
-        let made = Event::OfferMade(OfferMade {
-            driver: name.clone(),
-            epoch: 1,
-            ..OfferMade::default()
-        });
+        let made = offer_made(&name);
         harness.publish_in(&event(&ride, made), context).await;
         assert_eq!(app.receive().await["type"], "offer");
     }

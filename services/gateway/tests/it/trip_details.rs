@@ -21,7 +21,7 @@ use crate::{
     harness::{
         Harness, PICKUP, RIDE_TRACE, driver, evening, id, offered, operator, then, trip, usd,
     },
-    peers::{self, Peers},
+    peers::Peers,
 };
 
 fn after(seconds: i64) -> Timestamp {
@@ -49,7 +49,6 @@ fn ridden(by: &str) -> Trip {
 async fn the_live_map_is_recorded_and_has_the_way_of_a_past_trip() {
     let car = driver();
     let dir = tempfile::tempdir().unwrap();
-    let tasks = Tasks::new();
     let peers = Arc::new(Peers::default());
     peers.watched.lock().drivers.push(WatchedDriver {
         driver: car.clone(),
@@ -61,10 +60,9 @@ async fn the_live_map_is_recorded_and_has_the_way_of_a_past_trip() {
     let waiting = trip(State::Requested, 1);
     peers.put(&ride);
     peers.put(&waiting);
-    let at = peers::serve(peers.clone(), &tasks).await;
     // The map shows every trip of the city, also those of other tests on a shared broker.
     let broker = Broker::start();
-    let harness = Harness::before(peers, at, tasks, |config| {
+    let harness = Harness::with_peers(peers, |config| {
         config.recording.dir = Some(dir.path().to_owned());
         config.recording.interval_ms = 1;
         config.kafka.brokers = broker.brokers();
@@ -73,10 +71,8 @@ async fn the_live_map_is_recorded_and_has_the_way_of_a_past_trip() {
     let me = harness.user(&operator());
     let part = eventually(async || {
         let seen = me.get("/v1/operator/recording?city=sf").await.body;
-        assert_eq!(
-            (&seen["is_on"], &seen["max_days"]),
-            (&json!(true), &json!(7))
-        );
+        assert_eq!(seen["is_on"], true);
+        assert_eq!(seen["max_days"], 7);
         let part = seen["parts"].get(0)?.clone();
         (part["drivers"] == 1 && part["waiting"] == 1).then_some(part)
     })
@@ -135,10 +131,8 @@ async fn the_newest_trip_of_a_driver_has_the_exact_way() {
     let path = format!("/v1/operator/trips/{}/route", id(&ride.name));
     let legs = me.get(&path).await.body["legs"].clone();
     assert_eq!(legs.as_array().unwrap().len(), 2);
-    assert_eq!(
-        (&legs[1]["with_rider"], &legs[1]["distance_m"]),
-        (&json!(true), &json!(812.0))
-    );
+    assert_eq!(legs[1]["with_rider"], true);
+    assert_eq!(legs[1]["distance_m"], json!(812.0));
 }
 
 #[tokio::test]
@@ -150,14 +144,10 @@ async fn the_price_has_its_lines_surge_waiting_and_shares() {
     let me = harness.user(&operator());
     let path = format!("/v1/operator/trips/{}/price", id(&ride.name));
     let price = me.get(&path).await.body;
-    assert_eq!(
-        (&price["surge_bp"], &price["lines"][1]["label"]),
-        (&json!(12_000), &json!("surge"))
-    );
-    assert_eq!(
-        (&price["waiting"]["waited_s"], &price["waiting"]["free_s"]),
-        (&json!(200), &json!(120))
-    );
+    assert_eq!(price["surge_bp"], 12_000);
+    assert_eq!(price["lines"][1]["label"], "surge");
+    assert_eq!(price["waiting"]["waited_s"], 200);
+    assert_eq!(price["waiting"]["free_s"], 120);
     let shares = ["total", "driver", "tax", "platform"];
     let minor = shares.map(|part| price["shares"][part]["amount_minor"].as_i64().unwrap());
     assert_eq!(minor, [1_560, 1_150, 49, 361]);
@@ -197,10 +187,8 @@ async fn the_trace_of_a_trip_comes_from_jaeger() {
     harness.peers.put(&ride);
     let path = format!("/v1/operator/trips/{}/trace", id(&ride.name));
     let seen = harness.user(&operator()).get(&path).await.body;
-    assert_eq!(
-        (&seen["trace_id"], &seen["spans"][0]["service"]),
-        (&json!(RIDE_TRACE), &json!("gateway"))
-    );
+    assert_eq!(seen["trace_id"], RIDE_TRACE);
+    assert_eq!(seen["spans"][0]["service"], "gateway");
 
     let without = Harness::open().await;
     without.peers.put(&ride);
@@ -256,10 +244,8 @@ async fn changed_rules_are_tried_one_at_a_time() {
         }
     };
     let result = run("dispatch.policy=batched").await;
-    assert_eq!(
-        (&result["type"], &result["after"]["requests"]),
-        (&json!("result"), &json!(9))
-    );
+    assert_eq!(result["type"], "result");
+    assert_eq!(result["after"]["requests"], 9);
     for (changes, reason, detail) in [
         ("", "DRY_RUN_FAILED", "the rules have not changed"),
         ("dispatch.policy", "FIELD_INVALID", "is not key=value"),

@@ -7,10 +7,7 @@ use futures::{
     channel::mpsc::{self, UnboundedSender},
     stream::BoxStream,
 };
-use hexcab_chassis::{
-    Tasks,
-    token::{DriverApproval, USER_TOKEN_TYPE, UserClaims, user_claims},
-};
+use hexcab_chassis::token::{DriverApproval, USER_TOKEN_TYPE, UserClaims, user_claims};
 use hexcab_proto::identity::v1::{
     Operator, OperatorRole, WatchAccessRequest, WatchAccessResponse,
     access_service_server::AccessService,
@@ -24,7 +21,7 @@ use crate::{
     drivers::{ana, suspended},
     harness::{Harness, User, Ws, driver, id, now_s, offered, read, rider},
     operator_accounts::KEY,
-    peers::{self, FakeServer, GrpcResult, Peers, SESSION, refuse},
+    peers::{FakeServer, GrpcResult, Peers, SESSION, refuse},
     traccar::position_key,
 };
 
@@ -42,12 +39,10 @@ impl AccessService for FakeServer {
 }
 
 async fn start() -> (Harness, UnboundedSender<WatchAccessResponse>) {
-    let tasks = Tasks::new();
     let peers = Arc::new(Peers::default());
     let (identity, changes) = mpsc::unbounded();
     *peers.access_changes.lock() = Some(changes);
-    let at = peers::serve(peers.clone(), &tasks).await;
-    (Harness::before(peers, at, tasks, |_| {}).await, identity)
+    (Harness::with_peers(peers, |_| {}).await, identity)
 }
 
 /// A user with a token as identity issues it.
@@ -90,20 +85,11 @@ async fn an_ended_session_loses_its_tokens_cookies_and_websockets() {
     let (harness, identity) = start().await;
     let name = rider();
     let app = signed_in(&harness, &name, SESSION, None);
-    let other_phone = signed_in(
-        &harness,
-        &name,
-        &format!("sessions/{}", Uuid::new_v4()),
-        None,
-    );
-    let browser = || {
-        read(
-            harness
-                .client
-                .get(harness.url("/v1/trips"))
-                .header("cookie", format!("hexcab=browser-{name}")),
-        )
-    };
+    let other_session = format!("sessions/{}", Uuid::new_v4());
+    let other_phone = signed_in(&harness, &name, &other_session, None);
+    let cookie = format!("hexcab=browser-{name}");
+    let url = harness.url("/v1/trips");
+    let browser = || read(harness.client.get(&url).header("cookie", &cookie));
     assert_eq!(browser().await.status, 200);
     let sockets = [
         app.ws("/v1/rider/ws").await,
@@ -159,20 +145,13 @@ async fn revoked_keys_do_not_outlast_the_cache() {
         token: "hexcab_key_trips:read".to_owned(),
     };
     let name = driver();
-    let tracker = || {
-        read(
-            harness
-                .client
-                .post(harness.url(&format!("/v1/traccar/{}", position_key(&name)))),
-        )
-    };
+    let url = harness.url(&format!("/v1/traccar/{}", position_key(&name)));
+    let tracker = || read(harness.client.post(&url));
     assert_eq!(program.get("/v1/operator/trips").await.status, 200);
     assert_ne!(tracker().await.status, 401);
 
-    harness.peers.fail_next(
-        "find_position_key",
-        refuse(Code::Unauthenticated, "KEY_INVALID"),
-    );
+    let revoked = refuse(Code::Unauthenticated, "KEY_INVALID");
+    harness.peers.fail_next("find_position_key", revoked);
     let changes = WatchAccessResponse {
         revoked_api_keys: vec![KEY.to_owned()],
         revoked_position_keys: vec![format!("positionKeys/{}", id(&name))],

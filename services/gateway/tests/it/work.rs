@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use tonic::{Request, Response};
 
 use crate::{
+    drivers::position,
     harness::{Harness, driver, evening, rider, trip},
     peers::{FakeServer, GrpcResult},
 };
@@ -58,6 +59,11 @@ fn city_with_limits() -> tempfile::TempDir {
     folder
 }
 
+async fn gateway_for(city: &tempfile::TempDir) -> Harness {
+    let folder = city.path().to_str().unwrap().to_owned();
+    Harness::with(|config| config.web.cities = vec![folder]).await
+}
+
 /// A time online that ended a minute ago.
 fn worked(hours: i64) -> pb::WorkSpan {
     let ago = |minutes| -> Timestamp { evening() - chrono::TimeDelta::minutes(minutes) };
@@ -66,10 +72,6 @@ fn worked(hours: i64) -> pb::WorkSpan {
         end_time: Some(to_timestamp(ago(1))),
         driving: false,
     }
-}
-
-fn position(status: &str) -> Value {
-    json!({"type": "ping", "lat": 37.77, "lon": -122.41, "recorded_at_ms": 1, "status": status})
 }
 
 impl Harness {
@@ -87,10 +89,7 @@ impl Harness {
 #[tokio::test]
 async fn a_driver_at_the_limit_finishes_the_ride_and_gets_no_more_offers() {
     let folder = city_with_limits();
-    let harness = Harness::with(|config| {
-        config.web.cities = vec![folder.path().to_str().unwrap().to_owned()];
-    })
-    .await;
+    let harness = gateway_for(&folder).await;
     harness.peers.work.lock().push(worked(10));
     let name = driver();
     let me = harness.user(&name);
@@ -98,10 +97,9 @@ async fn a_driver_at_the_limit_finishes_the_ride_and_gets_no_more_offers() {
     app.send(position("on_trip")).await;
     assert_eq!(harness.status_after(1).await, DriverStatus::OnTrip);
     let told = app.receive().await;
-    assert_eq!(
-        (&told["type"], &told["limit"], &told["left_s"]),
-        (&json!("shift"), &json!("ONLINE"), &json!(0))
-    );
+    assert_eq!(told["type"], "shift");
+    assert_eq!(told["limit"], "ONLINE");
+    assert_eq!(told["left_s"], 0);
     assert!(told["continue_at"].is_string(), "{told}");
     app.send(position("available")).await;
     assert_eq!(harness.status_after(2).await, DriverStatus::Offline);
@@ -112,15 +110,8 @@ async fn a_driver_at_the_limit_finishes_the_ride_and_gets_no_more_offers() {
 #[tokio::test]
 async fn a_driver_is_warned_before_the_limit() {
     let folder = city_with_limits();
-    let harness = Harness::with(|config| {
-        config.web.cities = vec![folder.path().to_str().unwrap().to_owned()];
-    })
-    .await;
-    harness.peers.work.lock().push(pb::WorkSpan {
-        start_time: worked(10).start_time,
-        end_time: worked(10).end_time,
-        ..worked(9)
-    });
+    let harness = gateway_for(&folder).await;
+    harness.peers.work.lock().push(worked(10));
     let almost = to_timestamp(evening() - chrono::TimeDelta::minutes(15));
     harness.peers.work.lock()[0].end_time = Some(almost);
     let mut app = harness.user(&driver()).ws("/v1/driver/ws?city=sf").await;
@@ -150,8 +141,7 @@ async fn papers_that_expire_during_a_shift_stop_the_next_one() {
     let rested = driver();
     let working = driver();
     for name in [&rested, &working] {
-        let driver = expired(name);
-        harness.peers.drivers.lock().insert(name.clone(), driver);
+        harness.put_driver(expired(name));
     }
     let mut app = harness.user(&rested).ws("/v1/driver/ws?city=sf").await;
     app.send(position("available")).await;
@@ -179,7 +169,7 @@ async fn a_driver_who_has_lost_their_vehicle_is_offline_and_is_told_why() {
             }],
             ..Driver::default()
         };
-        harness.peers.drivers.lock().insert(name.clone(), known);
+        harness.put_driver(known);
     }
     let last = GetDriverPositionResponse {
         city: "sf".to_owned(),
@@ -188,7 +178,7 @@ async fn a_driver_who_has_lost_their_vehicle_is_offline_and_is_told_why() {
         status: DriverStatus::Available.into(),
         ..GetDriverPositionResponse::default()
     };
-    harness.peers.positions.lock().insert(day.clone(), last);
+    harness.peers.put_position(&day, last);
     let has_position = async |status: DriverStatus| {
         let pings = harness.peers.pings.lock();
         pings.iter().find(|ping| ping.status() == status).cloned()
@@ -220,10 +210,8 @@ async fn a_rider_learns_with_the_price_whether_a_suitable_car_is_online() {
     };
     let answer = quote(json!(["wheelchair"]), Value::Null).await;
     assert_eq!(answer.body["is_suitable_online"], true, "{answer:?}");
-    let call = harness.peers.calls("find_nearby").remove(0);
-    assert!(call.body.contains(r#"needs: ["wheelchair"]"#), "{call:?}");
-    let price = harness.peers.calls("create_quote").remove(0);
-    assert!(price.body.contains(r#"needs: ["wheelchair"]"#), "{price:?}");
+    harness.assert_sent("find_nearby", &[r#"needs: ["wheelchair"]"#]);
+    harness.assert_sent("create_quote", &[r#"needs: ["wheelchair"]"#]);
     let answer = quote(json!([]), Value::Null).await;
     assert_eq!(answer.body["is_suitable_online"], true);
     let answer = quote(json!(["wheelchair"]), json!("2099-05-30T08:00:00Z")).await;
@@ -265,7 +253,7 @@ async fn a_vehicle_offers_only_what_a_city_knows() {
         state: DriverState::Applied.into(),
         ..Driver::default()
     };
-    harness.peers.drivers.lock().insert(name.clone(), known);
+    harness.put_driver(known);
     let me = harness.user(&name);
     let body = |feature: &str| {
         let vehicle = json!({"plate": "8XYZ999", "make": "Ford", "model": "Transit", "colour": "red", "seats": 6,

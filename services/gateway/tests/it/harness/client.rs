@@ -62,13 +62,8 @@ impl HttpResponse {
 
 impl User<'_> {
     pub async fn get(&self, path: &str) -> HttpResponse {
-        read(
-            self.harness
-                .client
-                .get(self.harness.url(path))
-                .bearer_auth(&self.token),
-        )
-        .await
+        let url = self.harness.url(path);
+        read(self.harness.client.get(url).bearer_auth(&self.token)).await
     }
 
     pub async fn post(&self, path: &str, body: Value) -> HttpResponse {
@@ -192,6 +187,16 @@ impl Ws {
                 None => return (received, None),
             }
         }
+    }
+
+    /// Waits for the end of the connection, and asserts the code and reason of the close frame.
+    /// Returns the messages before it.
+    pub async fn closed_with(&mut self, code: u16, reason: &str) -> Vec<Value> {
+        let (received, close) = self.receive_all().await;
+        let close = close.expect("the gateway sends a close frame");
+        assert_eq!(u16::from(close.code), code, "{close:?}");
+        assert_eq!(close.reason.as_str(), reason);
+        received
     }
 
     async fn next(&mut self) -> Option<Message> {

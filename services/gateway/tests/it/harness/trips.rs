@@ -2,7 +2,7 @@
 
 use hexcab_proto::{
     common::v1::{LatLng, Money},
-    trip::v1::{Offer, PaymentMethod, State, Trip, TripEvent, trip_event::Event},
+    trip::v1::{Offer, OfferMade, PaymentMethod, State, Trip, TripEvent, trip_event::Event},
 };
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -45,6 +45,14 @@ pub fn offered(driver: &str, version: i64) -> Trip {
         epoch: 1,
         ..trip(State::Offered, version)
     }
+}
+
+pub fn offer_made(driver: &str) -> Event {
+    Event::OfferMade(OfferMade {
+        driver: driver.to_owned(),
+        epoch: 1,
+        ..OfferMade::default()
+    })
 }
 
 pub fn then(before: &Trip, state: State, driver: &str) -> Trip {
