@@ -465,7 +465,7 @@ CREATE TABLE public.vehicles (
     colour text NOT NULL,
     seats integer NOT NULL,
     products text[] NOT NULL,
-    wheelchair_access boolean NOT NULL,
+    wheelchair_access boolean DEFAULT false NOT NULL,
     features text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT vehicles_have_a_product CHECK ((cardinality(products) > 0)),
     CONSTRAINT vehicles_seats_in_range CHECK (((seats >= 1) AND (seats <= 60)))

@@ -310,6 +310,7 @@ CREATE TABLE public.alerts (
     close_time timestamp with time zone,
     close_id uuid,
     note text DEFAULT ''::text NOT NULL,
+    invoice_id uuid,
     CONSTRAINT alerts_position_complete CHECK ((num_nonnulls(lat_e7, lon_e7) = ANY (ARRAY[0, 2])))
 );
 
