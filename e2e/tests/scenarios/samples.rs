@@ -54,8 +54,8 @@ async fn open(archive: PathBuf) {
         assert_contains(&present, &response.body, &place);
     }
     for state in OPEN_STATES {
-        let rides = sample.contents.open_rides.iter();
-        let rides: Vec<_> = rides.filter(|ride| ride.state == state).collect();
+        let open = &sample.contents.open_rides;
+        let rides: Vec<_> = open.iter().filter(|ride| ride.state == state).collect();
         assert!(!rides.is_empty(), "{} has no ride {state}", sample.name);
         for ride in rides {
             finish(&city, &sample, ride).await;

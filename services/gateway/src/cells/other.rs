@@ -97,7 +97,8 @@ pub struct RequestPermits<'a> {
 
 type GatewayClient = Client<HttpsConnector<HttpConnector>, Body>;
 
-fn client(config: &Config, trusted: RootCertStore) -> GatewayClient {
+/// The client for the gateways of other cells.
+pub fn client(config: &Config, trusted: RootCertStore) -> GatewayClient {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
@@ -254,55 +255,5 @@ impl OtherCell {
         );
         let body = to_bytes(response.into_body(), CITIES_MAX_BYTES).await?;
         Ok(serde_json::from_slice(&body)?)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::{future::ready, net::Ipv4Addr};
-
-    use axum::{Router, routing::get};
-    use hexcab_chassis::{Readiness, Secret, ServerConfig, Tasks, Tls};
-    use rustls::pki_types::{CertificateDer, pem::PemObject as _};
-
-    use super::*;
-    use crate::{config::HttpConfig, server::graceful_shutdown::serve};
-
-    const AUTHORITY: &[u8] =
-        include_bytes!("../../../../libs/testkit/src/smtp_server/authority.pem");
-    const CERTIFICATE: &str = include_str!("../../../../libs/testkit/src/smtp_server/server.pem");
-    const KEY: &str = include_str!("../../../../libs/testkit/src/smtp_server/server.key");
-
-    #[tokio::test]
-    async fn one_port_serves_clear_text_and_https_whose_certificate_is_verified() {
-        let server = ServerConfig {
-            tls_certificate: Some(CERTIFICATE.to_owned()),
-            tls_key: Some(Secret::new(KEY)),
-            ..ServerConfig::default()
-        };
-        let tls = Tls::open(&server).await.unwrap();
-        let listener = hexcab_chassis::listen((Ipv4Addr::LOCALHOST, 0).into(), false).unwrap();
-        let address = listener.local_addr().unwrap();
-        let tasks = Tasks::new();
-        let shutdown = tasks.shutdown();
-        tasks.spawn("http", async move {
-            let router = Router::new().route("/", get(async || "here"));
-            let open = Readiness::new().component("open");
-            let config = HttpConfig::default();
-            serve(listener, tls, router, &config, open, ready(()), shutdown).await
-        });
-
-        let authority = CertificateDer::from_pem_slice(AUTHORITY).unwrap();
-        for (scheme, authority, is_answered) in [
-            ("https", Some(authority), true),
-            ("https", None, false),
-            ("http", None, true),
-        ] {
-            let mut trusted = RootCertStore::empty();
-            trusted.add_parsable_certificates(authority);
-            let url = format!("{scheme}://{address}/").parse().unwrap();
-            let response = client(&Config::default(), trusted).get(url).await;
-            assert_eq!(response.is_ok(), is_answered, "{scheme}: {response:?}");
-        }
     }
 }

@@ -14,6 +14,7 @@ mod amount;
 pub mod csv;
 mod currency;
 mod direction;
+pub(crate) mod encoding;
 #[cfg(test)]
 mod tests;
 

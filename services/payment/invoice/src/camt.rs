@@ -144,8 +144,7 @@ pub(crate) fn read(
     if file.starts_with(b"PK\x03\x04") {
         return Err(ReadError::Archive);
     }
-    // ISO 20022 demands UTF-8, but some banks write ISO 8859-1.
-    let root = Element::parse(&hexcab_table::decode(file).text)?;
+    let root = Element::parse(&bank::encoding::camt_text(file))?;
     let statements: Vec<(&str, &Element)> = MESSAGES
         .into_iter()
         .flat_map(|(message, path)| root.all(path).into_iter().map(move |it| (message, it)))

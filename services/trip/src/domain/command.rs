@@ -193,6 +193,7 @@ impl Command {
             Self::Arrive { .. } => "arrive",
             Self::Start { .. } => "start",
             Self::ForceStart(_) => "force start",
+            Self::Complete { settlement, .. } if settlement.is_unpaid => "complete unpaid",
             Self::Complete { .. } => "complete",
             Self::ForceComplete { .. } => "force complete",
             Self::OrderAgain => "order again",

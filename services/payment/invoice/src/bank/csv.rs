@@ -12,6 +12,7 @@ use super::{
     amount::{Amount, DecimalMark, InvalidAmount},
     currency,
     direction::Marks,
+    encoding::with_rows_in_utf8,
 };
 use crate::camt::{Direction, Entry, Keys, limited};
 
@@ -292,7 +293,7 @@ fn open(file: &[u8], layout: Option<&Layout>) -> Result<Rows, hexcab_table::Read
             .collect(),
         None => [DATE, AMOUNT, PAYER, TEXT, CURRENCY].concat(),
     };
-    Rows::from_bytes(FILE_NAME, file, &names)
+    Rows::from_bytes(FILE_NAME, &with_rows_in_utf8(file), &names)
 }
 
 fn header(rows: &Rows) -> Vec<String> {
