@@ -310,7 +310,8 @@ async fn a_failing_trip_is_delayed_and_does_not_block_others() {
     for rest_ms in [100, 200, 400] {
         now += Duration::from_millis(rest_ms - 1);
         assert_eq!(sweeper.sweep(now).await.unwrap(), swept(0, 0), "{rest_ms}");
-        now += Duration::from_millis(1);
+        // The delay is doubled as a float, so it can be some nanoseconds longer.
+        now += Duration::from_millis(2);
         assert_eq!(sweeper.sweep(now).await.unwrap(), swept(1, 0), "{rest_ms}");
     }
     store.run_sql("DROP TRIGGER broken ON trips").await;
